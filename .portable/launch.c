@@ -13,12 +13,12 @@
 #include <unistd.h>
 
 /* Exit as the loader does if it cannot start a program. */
-static _Noreturn void
+[[noreturn]] static void
 fail(const char *what, const char *hint)
 {
 	fprintf(stderr, "%s: %s: %s\n", program_invocation_short_name, what,
 		strerror(errno));
-	if (hint != NULL)
+	if (hint != nullptr)
 		fprintf(stderr, "  %s\n", hint);
 	exit(127);
 }
@@ -32,11 +32,11 @@ bundled(const char *self, const char *dir)
 
 	if (asprintf(&path, "%.*s../lib/raftkit/%s/%s", (int)(name - self),
 		     self, dir, name) < 0)
-		fail("start", NULL);
+		fail("start", nullptr);
 	return path;
 }
 
-static _Noreturn void
+[[noreturn]] static void
 launch(const char *self, int argc, char *const *argv)
 {
 	const char *const path = bundled(self, "ld");
@@ -48,10 +48,10 @@ launch(const char *self, int argc, char *const *argv)
 	const size_t count = sizeof loader / sizeof *loader;
 	char **const args = calloc(count + (size_t)argc, sizeof *args);
 
-	if (args == NULL)
-		fail("start", NULL);
+	if (args == nullptr)
+		fail("start", nullptr);
 	memcpy(args, loader, sizeof loader);
-	/* The program's arguments, and the final NULL. */
+	/* The program's arguments, and the final null. */
 	memcpy(args + count, argv + 1, (size_t)argc * sizeof *args);
 	execv(path, args);
 	fail(path, "leave this program in its unpacked archive, and link to "

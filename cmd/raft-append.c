@@ -37,7 +37,7 @@ static void
 print_entry(const struct cmd *c, enum print_mode print,
 	    const struct rk_entry *e, const struct rk_data *reply)
 {
-	if (c->format != NULL) {
+	if (c->format != nullptr) {
 		cmd_print_format(stdout, c->format, e, reply);
 		return;
 	}
@@ -84,8 +84,8 @@ print_appended(const struct cmd *c, enum print_mode print,
 					(size_t)snprintf(index, sizeof index,
 							 "%" PRIu64, e.index);
 			}
-			if (reply.data == NULL)
-				rc = cmd_error(err, RK_UNKNOWN, NULL,
+			if (reply.data == nullptr)
+				rc = cmd_error(err, RK_UNKNOWN, nullptr,
 					       "entry %" PRIu64 " is in the "
 					       "log, but its answer is no "
 					       "longer known",
@@ -108,7 +108,7 @@ refuse_hyphen(const struct cmd *c, char **argv)
 
 	if (strcmp(argv[optind - 1], "--") == 0)
 		return;
-	for (arg = argv + optind; *arg != NULL; arg++) {
+	for (arg = argv + optind; *arg != nullptr; arg++) {
 		if (strcmp(*arg, "-") == 0)
 			cmd_usage(c, "- is not an entry: raft-append reads "
 				     "standard input without arguments; for "
@@ -123,7 +123,7 @@ note_file_name(const struct cmd *c, char **argv)
 	struct stat st;
 	char word[200];
 
-	if (argv[optind] != NULL && argv[optind + 1] == NULL &&
+	if (argv[optind] != nullptr && argv[optind + 1] == nullptr &&
 	    strcmp(argv[optind - 1], "--") != 0 &&
 	    stat(argv[optind], &st) == 0 && S_ISREG(st.st_mode))
 		cmd_note(c,
@@ -191,7 +191,7 @@ parse_key(const struct cmd *c, struct keyed *k)
 	if (rk_key_check(optarg, &err))
 		cmd_usage(
 			c, "-k: %s%s", err.text,
-			strchr(optarg, '*') == NULL
+			strchr(optarg, '*') == nullptr
 				? ""
 				: "; to delete all keys with a prefix: "
 				  "raft-dump --latest -J -k 'PREFIX*' | jq -c "
@@ -236,7 +236,7 @@ parse_keyed(const struct cmd *c, struct keyed *k, int option)
 		break;
 	case OPTION_IF:
 		k->has_if = true;
-		if (strchr(optarg, '\n') != NULL)
+		if (strchr(optarg, '\n') != nullptr)
 			cmd_usage(c, "--if takes one condition; repeat the "
 				     "option for more");
 		if (!conditions_add(c, &k->conditions, "--if", optarg,
@@ -270,20 +270,20 @@ check_keyed(const struct cmd *c, struct keyed *k, char **args)
 {
 	const struct rk_keyed *keyed = &k->keyed;
 
-	if (keyed->separator != NULL && keyed->key != NULL)
+	if (keyed->separator != nullptr && keyed->key != nullptr)
 		cmd_usage(c, "only one of -k and -K");
-	if (keyed->separator != NULL && c->json)
+	if (keyed->separator != nullptr && c->json)
 		cmd_usage(c, "-K cannot be used with -J; put the key in the "
 			     "field \"key\"");
-	if (keyed->ttl_ms != 0 && keyed->key == NULL &&
-	    keyed->separator == NULL && !c->json)
+	if (keyed->ttl_ms != 0 && keyed->key == nullptr &&
+	    keyed->separator == nullptr && !c->json)
 		cmd_usage(c, "--ttl needs a key: give -k or -K");
 	if (keyed->ttl_ms != 0 && k->is_delayed)
 		cmd_usage(c, "--ttl cannot be used with --at or --in");
-	if (k->is_single && keyed->key == NULL)
+	if (k->is_single && keyed->key == nullptr)
 		cmd_usage(c,
 			  "--if needs a key: give -k, or use --if=KEY=INDEX");
-	if (k->is_single && args[0] != NULL && args[1] != NULL)
+	if (k->is_single && args[0] != nullptr && args[1] != nullptr)
 		cmd_usage(c, "--if=INDEX is for a single entry: the next one "
 			     "would find another index");
 	conditions_add_fence(c, &k->conditions);
@@ -299,12 +299,12 @@ check_keyed(const struct cmd *c, struct keyed *k, char **args)
 #define DRAIN_MS 1700
 
 static const struct cmd_option options[] = {
-	{'1', NULL, NULL, "append all of standard input as one entry"},
-	{OPTION_ONE, "one", NULL, "the same, even if the input is empty"},
+	{'1', nullptr, nullptr, "append all of standard input as one entry"},
+	{OPTION_ONE, "one", nullptr, "the same, even if the input is empty"},
 	{'w', "batch", "N", "at most N entries per request (8192)"},
-	{OPTION_WHOLE, "all-or-nothing", NULL,
+	{OPTION_WHOLE, "all-or-nothing", nullptr,
 	 "if one entry is refused, append none"},
-	{OPTION_LOW_PRIORITY, "low-priority", NULL,
+	{OPTION_LOW_PRIORITY, "low-priority", nullptr,
 	 "exit 7 rather than take the last of the members' disk space"},
 	{OPTION_SESSION, "session", "ID", "number the entries in this session"},
 	{OPTION_RESUME, "resume", "FILE",
@@ -320,16 +320,17 @@ static const struct cmd_option options[] = {
 	{OPTION_AT, "at", "TIME",
 	 "deliver the entries at this time, such as 18:30"},
 	{OPTION_IN, "in", "DUR", "deliver the entries after this time"},
-	{OPTION_CANCEL, "cancel", NULL,
+	{OPTION_CANCEL, "cancel", nullptr,
 	 "cancel the delayed entries with these indexes"},
-	{OPTION_DELETE, "delete", NULL, "delete the key of -k"},
+	{OPTION_DELETE, "delete", nullptr, "delete the key of -k"},
 	{OPTION_PRINT, "print", "reply|index|json|none",
 	 "what to print for each entry (reply)"},
 	{'t', "request-timeout", "DUR",
 	 "time limit for each request; 0: none (10s)"},
-	{0, "format", NULL, "print STR for each entry: %i index, %d data, ..."},
-	{0, "json", NULL, "read and print JSON Lines, as raft-dump -J does"},
-	{0, NULL, NULL, NULL},
+	{0, "format", nullptr,
+	 "print STR for each entry: %i index, %d data, ..."},
+	{0, "json", nullptr, "read and print JSON Lines, as raft-dump -J does"},
+	{0, nullptr, nullptr, nullptr},
 };
 
 static const struct cmd_spec spec = {
@@ -371,7 +372,7 @@ struct append {
 	bool has_ignored; /* An ignored key was reported. */
 };
 
-/* A hint if the line is JSON of another form, or part of that; else NULL. */
+/* A hint if the line is JSON of another form, or part of that; else null. */
 static const char *
 json_hint(const struct rk_data *line, bool lacks_data)
 {
@@ -389,7 +390,7 @@ json_hint(const struct rk_data *line, bool lacks_data)
 		       "jq -c .";
 	if (lacks_data)
 		return hints_find(spec.name, "JSON");
-	return NULL;
+	return nullptr;
 }
 
 /* With a socket and TLS, the library's message may say where to repeat. */
@@ -398,8 +399,8 @@ note_socket(const struct cmd *c, struct rk_error *err)
 {
 	const size_t len = strlen(err->hint);
 
-	if (cmd_is_encrypted(&c->tls) && c->client.endpoints != NULL &&
-	    strstr(c->client.endpoints, "unix:") != NULL)
+	if (cmd_is_encrypted(&c->tls) && c->client.endpoints != nullptr &&
+	    strstr(c->client.endpoints, "unix:") != nullptr)
 		snprintf(err->hint + len, sizeof err->hint - len,
 			 "; add any -e that is named above");
 }
@@ -410,7 +411,7 @@ static void
 explain(const struct append *a, size_t next, struct rk_error *err)
 {
 	static const char nothing[] = "nothing was appended";
-	const char *what = a->input.args != NULL ? "argument" : "line";
+	const char *what = a->input.args != nullptr ? "argument" : "line";
 	const struct rk_error plain = *err;
 	const struct rk_failure *const f = rk_client_failure(a->client);
 	const size_t at = next + (f->position != 0 ? f->position - 1 : 0);
@@ -419,16 +420,16 @@ explain(const struct append *a, size_t next, struct rk_error *err)
 	const char *hint = plain.hint, *gap = hint[0] != '\0' ? "; " : "";
 	char done[80];
 
-	if (a->one == 0 && (a->input.args == NULL || a->taken > 1))
+	if (a->one == 0 && (a->input.args == nullptr || a->taken > 1))
 		snprintf(err->text, sizeof err->text, "%s %" PRIu64 ": %.480s",
 			 what, number, why);
 	if (err->code == RK_UNKNOWN) {
-		resume_explain(&a->resume, a->input.args != NULL, err);
+		resume_explain(&a->resume, a->input.args != nullptr, err);
 		note_socket(&a->cmd, err);
 		return;
 	}
 	if (a->input.is_json && err->code == RK_USAGE &&
-	    json_hint(&a->entries[at], f->lacks_data) != NULL) {
+	    json_hint(&a->entries[at], f->lacks_data) != nullptr) {
 		hint = json_hint(&a->entries[at], f->lacks_data);
 		gap = "; ";
 	} else if (strncmp(hint, nothing, strlen(nothing)) == 0) {
@@ -461,7 +462,7 @@ explain_other_cluster(struct append *a, struct rk_error *err)
 	uint64_t last = 0;
 	bool is_known;
 
-	any.client.cluster = NULL;
+	any.client.cluster = nullptr;
 	other = cmd_client(&any);
 	is_known = resume_ask(&a->resume, other, &last);
 	id = rk_client_cluster(other);
@@ -544,12 +545,12 @@ append(struct append *a, size_t count, struct rk_error *err)
 		return rc;
 	batch.entries = a->entries + skip;
 	batch.count = count - skip;
-	if (a->input.args == NULL && !a->input.at_end)
+	if (a->input.args == nullptr && !a->input.at_end)
 		rk_client_watch(a->client, a->input.fd, read_ahead, a);
 	began_ms = clock_now_ms();
 	rc = resume_append(&a->resume, a->client, &batch, &a->keyed.keyed,
-			   a->keyed.is_delayed ? &a->keyed.later : NULL, &done,
-			   &there, err);
+			   a->keyed.is_delayed ? &a->keyed.later : nullptr,
+			   &done, &there, err);
 	note_time(a, &batch, began_ms);
 	if (done.count > 0) {
 		resume_summary(&a->resume, in, sizeof in);
@@ -568,14 +569,14 @@ append(struct append *a, size_t count, struct rk_error *err)
 		return printed;
 	conditions_explain(&a->keyed.conditions, a->client, there, err);
 	explain(a, skip + (size_t)done.count, err);
-	if (done.expired && a->resume.file.path != NULL)
+	if (done.expired && a->resume.file.path != nullptr)
 		resume_advise(&a->resume,
 			      "the log no longer shows whether a run that was "
 			      "interrupted has appended later lines",
 			      a->resume.file.acknowledged, err);
 	if (rc == RK_DENIED && a->cmd.client.cluster == a->resume.file.cluster)
 		explain_other_cluster(a, err);
-	if (a->cmd.done[0] != '\0' && a->input.args == NULL &&
+	if (a->cmd.done[0] != '\0' && a->input.args == nullptr &&
 	    a->signals.count == 0)
 		cmd_add_patience(&a->cmd, err);
 	return err->code;
@@ -589,7 +590,8 @@ drains(const struct append *a)
 
 	return a->signals.count == 1 && a->signals.number != SIGINT &&
 	       clock_now_ms() < a->signals.first_ms + DRAIN_MS &&
-	       in->args == NULL && !in->is_file && !in->is_whole && a->one == 0;
+	       in->args == nullptr && !in->is_file && !in->is_whole &&
+	       a->one == 0;
 }
 
 static enum rk_code
@@ -599,7 +601,7 @@ append_all(struct append *a, struct rk_error *err)
 	size_t count;
 
 	while (!rc && !cmd_has_lost_reader()) {
-		if (a->input.args == NULL && isatty(a->input.fd))
+		if (a->input.args == nullptr && isatty(a->input.fd))
 			cmd_progress_end(); /* The user is typing. */
 		count = input_take(&a->input, &a->signals, a->entries, a->batch,
 				   batch_bytes(a));
@@ -610,7 +612,7 @@ append_all(struct append *a, struct rk_error *err)
 			count = input_take_rest(&a->input, a->entries, a->batch,
 						batch_bytes(a));
 		if (count == 0 ||
-		    (a->signals.count > 0 && a->input.args != NULL))
+		    (a->signals.count > 0 && a->input.args != nullptr))
 			break;
 		text_check(&a->notes, &a->cmd, &a->input, a->entries, count);
 		cmd_progress(&a->cmd, "appending");
@@ -641,7 +643,7 @@ report(struct append *a, enum rk_code rc, const struct rk_error *err)
 
 	c->unconfirmed = read > a->resume.seen ? read - a->resume.seen : 0;
 	c->would_repeat = a->resume.is_own && a->resume.file.acknowledged > 0;
-	cmd_error(&cut, RK_FAILED, NULL,
+	cmd_error(&cut, RK_FAILED, nullptr,
 		  "%s: %" PRIu64 " entries are in the log",
 		  is_interrupted ? "interrupted" : "standard output is closed",
 		  a->resume.file.acknowledged);
@@ -682,19 +684,19 @@ check_removal(const struct append *a, bool has_session, char **args)
 	bool is_cancel = k->removal == OPTION_CANCEL;
 
 	if (a->one != 0 || a->is_whole || has_session ||
-	    a->resume.file.path != NULL || k->keyed.separator != NULL ||
+	    a->resume.file.path != nullptr || k->keyed.separator != nullptr ||
 	    k->keyed.ttl_ms != 0 || k->is_delayed)
 		cmd_usage(c,
 			  "%s cannot be used with -1, -K, --ttl, --at, --in, "
 			  "--session, --resume or --all-or-nothing",
 			  is_cancel ? "--cancel" : "--delete");
-	if (!is_cancel && (k->keyed.key == NULL || *args != NULL))
+	if (!is_cancel && (k->keyed.key == nullptr || *args != nullptr))
 		cmd_usage(c, "--delete takes one key and no entries: "
 			     "raft-append --delete -k KEY");
-	if (is_cancel && (k->keyed.key != NULL || *args == NULL))
+	if (is_cancel && (k->keyed.key != nullptr || *args == nullptr))
 		cmd_usage(c, "--cancel takes the indexes that --at or --in "
 			     "printed, and no key");
-	for (; *args != NULL; args++)
+	for (; *args != nullptr; args++)
 		(void)cmd_number(c, "--cancel", *args, 1, CMD_NUMBER_MAX);
 }
 
@@ -743,7 +745,7 @@ remove_all(struct append *a, char **args)
 			rc = rk_client_key_delete(a->client, &a->keyed.keyed,
 						  &there, &err);
 		else
-			rc = cancel(a, strtoull(*args++, NULL, 10), &there,
+			rc = cancel(a, strtoull(*args++, nullptr, 10), &there,
 				    &err);
 		if (!rc)
 			continue;
@@ -751,7 +753,7 @@ remove_all(struct append *a, char **args)
 				   &err);
 		cmd_fail(&a->cmd, &err);
 		status = err.code;
-	} while (*args != NULL && (!rc || rc == RK_ABSENT));
+	} while (*args != nullptr && (!rc || rc == RK_ABSENT));
 	rk_client_close(a->client);
 	free(a->keyed.conditions.text);
 	return cmd_finish(&a->cmd, (int)status);
@@ -765,15 +767,15 @@ static void
 configure(struct append *a, const char *session)
 {
 	const char *variable = getenv("RAFT_CLUSTER");
-	bool is_given = a->cmd.client.cluster != NULL ||
-			(variable != NULL && variable[0] != '\0');
+	bool is_given = a->cmd.client.cluster != nullptr ||
+			(variable != nullptr && variable[0] != '\0');
 
 	cmd_configure(&a->cmd);
 	resume_open(&a->cmd, session, &a->resume);
 	resume_check_key(&a->resume, &a->keyed.keyed);
 	if (!is_given && a->resume.file.cluster[0] != '\0')
 		a->cmd.client.cluster = a->resume.file.cluster;
-	if (!is_given && conditions_cluster(&a->keyed.conditions) != NULL)
+	if (!is_given && conditions_cluster(&a->keyed.conditions) != nullptr)
 		a->cmd.client.cluster =
 			conditions_cluster(&a->keyed.conditions);
 }
@@ -781,7 +783,7 @@ configure(struct append *a, const char *session)
 static void
 parse(struct append *a, int argc, char **argv)
 {
-	const char *session = NULL;
+	const char *session = nullptr;
 	int option;
 
 	cmd_begin(&a->cmd, &spec);
@@ -818,21 +820,22 @@ parse(struct append *a, int argc, char **argv)
 	}
 	if (a->cmd.json && a->print == PRINT_REPLY)
 		a->print = PRINT_JSON;
-	if (a->one != 0 && (a->cmd.json || a->cmd.null || argv[optind] != NULL))
+	if (a->one != 0 &&
+	    (a->cmd.json || a->cmd.null || argv[optind] != nullptr))
 		cmd_usage(&a->cmd,
 			  "--one cannot be used with -J, -0 or arguments (put "
 			  "-- before data that begins with -); for a file: -1 "
 			  "<FILE");
-	if (a->is_whole && a->resume.file.path != NULL)
+	if (a->is_whole && a->resume.file.path != nullptr)
 		cmd_usage(&a->cmd, "--all-or-nothing cannot be used with "
 				   "--resume; use --session");
 	if (a->is_whole)
 		a->batch = BATCH_MAX;
 	if (a->keyed.removal != 0)
-		check_removal(a, session != NULL, argv + optind);
+		check_removal(a, session != nullptr, argv + optind);
 	refuse_hyphen(&a->cmd, argv);
 	if (a->keyed.removal == 0 &&
-	    (a->resume.file.path != NULL || isatty(STDERR_FILENO)))
+	    (a->resume.file.path != nullptr || isatty(STDERR_FILENO)))
 		note_file_name(&a->cmd, argv);
 	check_keyed(&a->cmd, &a->keyed, argv + optind);
 	a->keyed.later.is_whole = a->is_whole;
@@ -853,9 +856,9 @@ main(int argc, char **argv)
 	if (a.keyed.removal != 0)
 		return remove_all(&a, argv + optind);
 	a.entries = calloc(a.batch, sizeof *a.entries);
-	if (a.entries == NULL)
+	if (a.entries == nullptr)
 		abort();
-	input_open(&a.input, argv[optind] != NULL ? argv + optind : NULL,
+	input_open(&a.input, argv[optind] != nullptr ? argv + optind : nullptr,
 		   STDIN_FILENO,
 		   a.one != 0   ? -1
 		   : a.cmd.null ? 0
@@ -864,7 +867,7 @@ main(int argc, char **argv)
 	a.input.client = a.client;
 	a.input.key_separator = a.keyed.keyed.separator;
 	a.notes.key = a.keyed.keyed.key;
-	a.input.is_json = a.cmd.json && argv[optind] == NULL;
+	a.input.is_json = a.cmd.json && argv[optind] == nullptr;
 	if (a.input.is_json)
 		rk_client_ignore_reserved_keys(a.client, warn_ignored_key, &a);
 	resume_watch(&a.resume, &a.input, a.keyed.has_if);

@@ -45,7 +45,7 @@ static enum rk_code
 add_endpoints(struct bench *b, struct load *l, struct rk_error *err)
 {
 	const char *list = b->cmd.client.endpoints;
-	const char *p = list != NULL && list[0] != '\0' ? list : "7400";
+	const char *p = list != nullptr && list[0] != '\0' ? list : "7400";
 	enum rk_code rc = RK_OK;
 	char url[256];
 	size_t len;
@@ -105,7 +105,7 @@ make_others(struct bench *b, const struct rk_cluster_status *s,
 	struct load_settings other = b->settings;
 	enum rk_code rc = RK_OK;
 
-	other.each_tick = NULL;
+	other.each_tick = nullptr;
 	other.rate = 0;
 	if (b->watchers > 0) {
 		rc = make_load(b, &b->settings, s, &b->alone, err);
@@ -152,18 +152,18 @@ make_loads(struct bench *b, const struct rk_cluster_status *s,
 	size_t i;
 
 	if (s->leader == 0)
-		return cmd_error(err, RK_NO_LEADER, NULL, "no leader: %s",
+		return cmd_error(err, RK_NO_LEADER, nullptr, "no leader: %s",
 				 s->reason);
 	if (is_behind_proxy(s))
 		set->spread = b->is_local = true;
 	if (set->what != LOAD_APPEND)
 		rc = find_entries(b, s, err);
-	for (i = 0; set->acks != NULL && i < s->count; i++) {
+	for (i = 0; set->acks != nullptr && i < s->count; i++) {
 		if (s->members[i].last > set->acks->last)
 			set->acks->last = s->members[i].last;
 	}
 	snprintf(b->leader, sizeof b->leader, "%s",
-		 set->spread && b->cmd.client.endpoints != NULL
+		 set->spread && b->cmd.client.endpoints != nullptr
 			 ? b->cmd.client.endpoints
 			 : s->leader_url);
 	if (!rc)
@@ -226,7 +226,7 @@ open_floor(struct bench *b, struct rk_error *err)
 		rc = floor_open(b->floor_dir, &b->floor, err);
 	if (rc)
 		return rc;
-	settings.tls = NULL; /* The floor never uses TLS. */
+	settings.tls = nullptr; /* The floor never uses TLS. */
 	b->floor_load = load_new(&settings);
 	rc = load_target(b->floor_load, 0, floor_url(b->floor), err);
 	if (rc || reads)
@@ -242,15 +242,15 @@ measure_other(struct bench *b, uint64_t for_ns)
 {
 	const struct load_result *r = load_result(b->load);
 
-	if (b->alone != NULL) {
+	if (b->alone != nullptr) {
 		load_run(b->alone, for_ns, 0, b->signals.fd);
 		return;
 	}
-	if (b->limits == NULL)
+	if (b->limits == nullptr)
 		floor_set_reply(b->floor,
 				r->requests > 0 ? r->bytes / r->requests : 0);
 	load_run(b->floor_load, for_ns, 0, b->signals.fd);
-	if (b->limits != NULL)
+	if (b->limits != nullptr)
 		limits_measure(b->limits);
 }
 
@@ -260,7 +260,7 @@ static void
 measure(struct bench *b)
 {
 	const struct load_result *r = load_result(b->load);
-	const bool alternates = b->floor != NULL || b->alone != NULL;
+	const bool alternates = b->floor != nullptr || b->alone != nullptr;
 	uint64_t left_ns =
 		b->requests > 0 ? FOR_EVER_NS : b->duration_ms * 1000000;
 	uint64_t slice_ns = left_ns;
@@ -271,13 +271,13 @@ measure(struct bench *b)
 		b->end_ms =
 			clock_now_ms() + b->duration_ms * (alternates ? 2 : 1);
 	while (b->signals.count == 0 && left_ns > 0 &&
-	       load_tls_denial(b->settings.tls) == NULL &&
+	       load_tls_denial(b->settings.tls) == nullptr &&
 	       (b->requests == 0 ||
 		r->requests + r->error_count < b->requests)) {
 		slice_ns = slice_ns < left_ns ? slice_ns : left_ns;
 		left_ns -= slice_ns;
 		load_run(b->load, slice_ns, b->requests, b->signals.fd);
-		if (alternates && load_tls_denial(b->settings.tls) == NULL)
+		if (alternates && load_tls_denial(b->settings.tls) == nullptr)
 			measure_other(b, slice_ns);
 		cmd_signals_take(&b->signals);
 	}
@@ -295,7 +295,7 @@ appended(const struct bench *b)
 
 	if (b->settings.what == LOAD_APPEND)
 		count = load_result(b->load)->requests * b->settings.batch;
-	if (b->alone != NULL)
+	if (b->alone != nullptr)
 		count += load_result(b->alone)->requests;
 	if (b->writers > 0)
 		count += load_result(b->beside)->requests;
@@ -311,7 +311,7 @@ run(struct bench *b, struct rk_client *client, struct rk_error *err)
 
 	if (!rc)
 		rc = find_members(b, client, err);
-	if (!rc && b->floor_dir != NULL)
+	if (!rc && b->floor_dir != nullptr)
 		rc = open_floor(b, err);
 	if (rc)
 		return rc;
@@ -321,7 +321,7 @@ run(struct bench *b, struct rk_client *client, struct rk_error *err)
 	if (appended(b) > 0)
 		cmd_done(&b->cmd, "%" PRIu64 " entries are in the log",
 			 appended(b));
-	if (load_tls_denial(b->settings.tls) != NULL) {
+	if (load_tls_denial(b->settings.tls) != nullptr) {
 		*err = *load_tls_denial(b->settings.tls);
 		return err->code;
 	}
@@ -329,7 +329,7 @@ run(struct bench *b, struct rk_client *client, struct rk_error *err)
 	if (r->requests == 0 && b->signals.count == 0)
 		return cmd_error(err, RK_FAILED,
 				 appends ? "some entries may be in the log"
-					 : NULL,
+					 : nullptr,
 				 "no request succeeded: %s", r->errors[0].name);
 	return options_check_holds(b, err);
 }

@@ -37,14 +37,14 @@ struct cert_cmd {
 	struct cmd cmd;
 	struct rights rights;
 	uint64_t valid_ms;   /* 0: not given. */
-	const char *address; /* NULL: not given. */
+	const char *address; /* Null: not given. */
 	const char *names[NAMES_MOST + 1];
 	size_t name_count;
 	unsigned join_flags;
 	bool is_offline;
-	const char *revoked;             /* The name; NULL in other commands. */
-	struct rk_client_config *config; /* NULL: contact no cluster. */
-	/* Why `config` is NULL without --offline. */
+	const char *revoked;             /* The name; null in other commands. */
+	struct rk_client_config *config; /* Null: contact no cluster. */
+	/* Why `config` is null without --offline. */
 	struct rk_error config_error;
 	/* The members that use the lists, and those that may run without. */
 	char reached[256], unconfirmed[256];
@@ -85,7 +85,7 @@ become_owner(const char *dir)
 	if (geteuid() == 0 && find_owner(dir, &st) && st.st_uid != 0)
 		/* In a user namespace the owner may be unmapped: remain
 		 * root. */
-		(void)(setgroups(0, NULL) == 0 && setgid(st.st_gid) == 0 &&
+		(void)(setgroups(0, nullptr) == 0 && setgid(st.st_gid) == 0 &&
 		       setuid(st.st_uid) == 0);
 }
 
@@ -149,7 +149,7 @@ join(void *program, char **args, struct rk_error *err)
 		return err->code;
 	cmd_progress(&o->cmd, "waiting for the member that has the CA");
 	if (rk_cert_join_member(args[0], invitation, o->address,
-				o->name_count > 0 ? o->names : NULL,
+				o->name_count > 0 ? o->names : nullptr,
 				o->join_flags, err))
 		return err->code;
 	cmd_progress_end();
@@ -189,7 +189,7 @@ add_member(char list[256], rk_id member)
 static const char *
 plural(const char *list)
 {
-	return strchr(list, ',') != NULL ? "s" : "";
+	return strchr(list, ',') != nullptr ? "s" : "";
 }
 
 static void
@@ -211,7 +211,7 @@ note_effect(void *user, rk_id member, enum rk_cert_effect effect,
 	} else if (member != 0) {
 		cmd_warn(&o->cmd, "member %" PRIu64 " lacks the change: %s",
 			 member, why);
-	} else if (effect == RK_CERT_UNCONFIRMED && o->revoked != NULL) {
+	} else if (effect == RK_CERT_UNCONFIRMED && o->revoked != nullptr) {
 		cmd_warn(&o->cmd, "%s", why);
 	}
 }
@@ -284,15 +284,16 @@ static enum rk_code
 send_change(struct cert_cmd *o, const char *dir, const char *by_hand,
 	    struct rk_error *err)
 {
-	const bool is_revoking = o->revoked != NULL;
+	const bool is_revoking = o->revoked != nullptr;
 
 	if (is_revoking && o->config_error.code) {
 		*err = o->config_error;
 		return name_access(o, err);
 	}
-	if (o->config != NULL) {
+	if (o->config != nullptr) {
 		if (send_lists(o, dir, is_revoking ? RK_CERT_REVOKING : 0,
-			       o->cmd.client.endpoints != NULL, err) == RK_OK)
+			       o->cmd.client.endpoints != nullptr,
+			       err) == RK_OK)
 			return RK_OK;
 		if (is_revoking &&
 		    (o->unconfirmed[0] != '\0' || !o->has_report))
@@ -301,7 +302,7 @@ send_change(struct cert_cmd *o, const char *dir, const char *by_hand,
 			return fail_unreached(o, err);
 		if (err->code != RK_UNKNOWN)
 			snprintf(err->hint, sizeof err->hint, SEND_ADVICE);
-		if (o->cmd.client.endpoints != NULL)
+		if (o->cmd.client.endpoints != nullptr)
 			return err->code;
 		/* A token that is missing does no harm, and may be made before
 		 * there is a cluster. */
@@ -318,14 +319,14 @@ send_change(struct cert_cmd *o, const char *dir, const char *by_hand,
 	return RK_OK;
 }
 
-/* Set `*user` to NULL if the token has that name. */
+/* Set `*user` to null if the token has that name. */
 static void
 find_token(void *user, const struct rk_cert *token)
 {
 	const char **name = user;
 
-	if (*name != NULL && strcmp(token->name, *name) == 0)
-		*name = NULL;
+	if (*name != nullptr && strcmp(token->name, *name) == 0)
+		*name = nullptr;
 }
 
 static enum rk_code
@@ -338,7 +339,7 @@ new_token(void *program, char **args, struct rk_error *err)
 
 	if (rk_cert_list_tokens(args[0], find_token, &missing, &ignored) ==
 		    RK_OK &&
-	    missing == NULL)
+	    missing == nullptr)
 		cmd_note(&o->cmd,
 			 "%s has a token already, which stays valid until "
 			 "`raft-cert revoke'",
@@ -454,7 +455,7 @@ revoke_name(void *program, char **args, struct rk_error *err)
 	 * the directory. */
 	if (rk_cert_list_tokens(args[0], find_token, &missing, &ignored) ==
 		    RK_OK &&
-	    missing == NULL)
+	    missing == nullptr)
 		return rk_cert_revoke(args[0], args[1], &count, err)
 			       ? err->code
 			       : send_change(o, args[0], by_hand, err);
@@ -482,7 +483,7 @@ static const struct cmd_command commands[] = {
 	 revoke_name},
 	{"send", "DIR", "give the revocations and tokens to the members again",
 	 send_only},
-	{NULL, NULL, NULL, NULL},
+	{nullptr, nullptr, nullptr, nullptr},
 };
 
 static const struct cmd_option options[] = {
@@ -494,16 +495,16 @@ static const struct cmd_option options[] = {
 	{OPTION_ADDRESS, "address", "HOST:PORT",
 	 "join: where others reach this member"},
 	{OPTION_NAME, "name", "HOST", "join: a further name of this member"},
-	{OPTION_SIGNER, "signer", NULL,
+	{OPTION_SIGNER, "signer", nullptr,
 	 "join: take the CA's key, if it is shared"},
-	{OPTION_RENEW, "renew", NULL,
+	{OPTION_RENEW, "renew", nullptr,
 	 "join: replace the expired certificate in DIR"},
 	{'e', "endpoints", "LIST",
 	 "token, revoke, send: members of the cluster (RAFT_ENDPOINTS, "
 	 "client.conf, 127.0.0.1:7400); fail unless all get the change"},
-	{OPTION_OFFLINE, "offline", NULL,
+	{OPTION_OFFLINE, "offline", nullptr,
 	 "token, revoke: change only DIR, and contact no member"},
-	{0, NULL, NULL, NULL},
+	{0, nullptr, nullptr, nullptr},
 };
 
 static const struct cmd_spec spec = {
@@ -533,13 +534,13 @@ configure(struct cert_cmd *o, const struct cmd_command *c, struct rk_error *err)
 
 	if (o->is_offline && !changes)
 		cmd_usage(&o->cmd, "--offline is for token and revoke");
-	if (endpoints != NULL && !sends)
+	if (endpoints != nullptr && !sends)
 		cmd_usage(&o->cmd, "-e is for token, revoke and send, without "
 				   "--offline");
-	if (!sends || rk_client_config_read(endpoints, NULL, NULL, &o->config,
-					    err) == RK_OK)
+	if (!sends || rk_client_config_read(endpoints, nullptr, nullptr,
+					    &o->config, err) == RK_OK)
 		return RK_OK;
-	if (endpoints != NULL || !changes)
+	if (endpoints != nullptr || !changes)
 		return err->code;
 	/* That must not prevent a revocation. */
 	o->config_error = *err;
@@ -574,7 +575,7 @@ take_option(struct cert_cmd *o, int option)
 int
 main(int argc, char **argv)
 {
-	struct cert_cmd o = {.valid_ms = 0};
+	struct cert_cmd o = {};
 	const struct cmd_command *c;
 	struct rk_error err;
 	enum rk_code rc;
@@ -588,7 +589,7 @@ main(int argc, char **argv)
 		cmd_usage(&o.cmd, "join: give only DIR; the invitation is read "
 				  "from standard input");
 	c = cmd_command(&o.cmd, argc, argv);
-	if (o.address != NULL && c->run != join)
+	if (o.address != nullptr && c->run != join)
 		cmd_usage(&o.cmd, "--address is for join");
 	if ((o.name_count > 0 || o.join_flags != 0) && c->run != join)
 		cmd_usage(&o.cmd, "--name, --signer and --renew are for join");

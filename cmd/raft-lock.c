@@ -31,7 +31,7 @@ enum {
 };
 
 static const struct cmd_option options[] = {
-	{'n', "no-wait", NULL, "exit 124 if the lock is held"},
+	{'n', "no-wait", nullptr, "exit 124 if the lock is held"},
 	{'w', "max-wait", "SEC", "how long to wait for the lock (for ever)"},
 	{'w', "wait", "SEC", ""},
 	{OPTION_TTL, "ttl", "DUR",
@@ -44,14 +44,14 @@ static const struct cmd_option options[] = {
 	{OPTION_SLOTS, "slots", "N", "allow N holders at a time (1)"},
 	{OPTION_UNTIL_BACK, "until-back", "forever|DUR",
 	 "keep the lock through a reboot, until --release, or for at most DUR"},
-	{OPTION_RELEASE, "release", NULL,
+	{OPTION_RELEASE, "release", nullptr,
 	 "run nothing; release the lock if this host took it with --until-back "
 	 "before it rebooted"},
 	{OPTION_BREAK, "break", "HOST",
 	 "run nothing; release the lock if HOST took it with --until-back"},
 	{'t', "request-timeout", "DUR",
 	 "time limit for each request; 0: none (10s)"},
-	{0, NULL, NULL, NULL},
+	{0, nullptr, nullptr, nullptr},
 };
 
 static const struct cmd_spec spec = {
@@ -88,7 +88,7 @@ struct lock {
 	unsigned slots;
 	bool has_ttl;
 	bool releases;
-	const char *broken_host; /* The value of --break; or NULL. */
+	const char *broken_host; /* The value of --break; or null. */
 	struct reboot reboot;
 };
 
@@ -119,7 +119,7 @@ check_options(const struct lock *l)
 {
 	const struct cmd_lease *lease = &l->hold.lease;
 
-	if (lease->after != NULL &&
+	if (lease->after != nullptr &&
 	    lease->after[strspn(lease->after, " \t\r\n")] == '\0')
 		cmd_usage(&l->cmd, "--after is empty");
 	if (!lease->is_kept)
@@ -127,11 +127,11 @@ check_options(const struct lock *l)
 	if (l->has_ttl)
 		cmd_usage(&l->cmd, "--until-back=DUR sets the lease time; "
 				   "leave out --ttl");
-	if (lease->data != NULL)
+	if (lease->data != nullptr)
 		cmd_usage(
 			&l->cmd,
 			"--until-back sets the lock's value; leave out --data");
-	if (lease->after != NULL)
+	if (lease->after != nullptr)
 		cmd_usage(&l->cmd, "--after cannot run when a lock with "
 				   "--until-back ends");
 }
@@ -184,7 +184,8 @@ parse(struct lock *l, int argc, char **argv)
 		l->wait_ms = CMD_NEVER;
 		l->no_wait = true;
 	}
-	if (l->broken_host != NULL && (l->releases || argv[optind] != NULL))
+	if (l->broken_host != nullptr &&
+	    (l->releases || argv[optind] != nullptr))
 		cmd_usage(&l->cmd,
 			  "--break takes no command, and no --release");
 	check_options(l);
@@ -303,7 +304,7 @@ run(struct lock *l)
 {
 	struct cmd_hold *h = &l->hold;
 	bool has_guard = h->guard.fd >= 0;
-	int status = cmd_hold_run(h, NULL);
+	int status = cmd_hold_run(h, nullptr);
 
 	if (cmd_cleanup_is_owed(h->guard.cleanup))
 		cmd_hold_exit(h, CMD_STATUS_UNCLEAN);
@@ -326,7 +327,7 @@ release(struct lock *l)
 {
 	struct rk_error err;
 	enum rk_code rc =
-		l->broken_host != NULL
+		l->broken_host != nullptr
 			? reboot_break(l->broken_host, &l->cmd, l->name, &err)
 			: reboot_release(&l->reboot, &l->cmd, l->name, &err);
 
@@ -354,7 +355,7 @@ main(int argc, char **argv)
 		}
 		l.hold.lease.data = l.reboot.value;
 	}
-	if (l.releases || l.broken_host != NULL)
+	if (l.releases || l.broken_host != nullptr)
 		return cmd_finish(&l.cmd, release(&l));
 	cmd_hold_open(&l.hold, &l.cmd, KEY_LOCKS, l.name, argv + optind);
 	status = acquire(&l);

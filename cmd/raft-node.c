@@ -17,7 +17,8 @@
 /* ---- raft-node skip ---- */
 
 /* `raft-node skip` has the options of a client, so it has its own table. */
-static const struct cmd_option skip_options[] = {{0, NULL, NULL, NULL}};
+static const struct cmd_option skip_options[] = {
+	{0, nullptr, nullptr, nullptr}};
 
 static const struct cmd_spec skip_spec = {
 	.name = "raft-node skip",
@@ -78,10 +79,11 @@ static const char examples[] =
 
 static const struct cmd_command commands[] = {
 	{"serve", "[PROGRAM...]",
-	 "run a member until SIGTERM; kill -9 is safe, too", NULL},
-	{"check", "PROGRAM...", "test whether PROGRAM can be served", NULL},
-	{"skip", "INDEX", "skip the entry at which PROGRAM has failed", NULL},
-	{NULL, NULL, NULL, NULL},
+	 "run a member until SIGTERM; kill -9 is safe, too", nullptr},
+	{"check", "PROGRAM...", "test whether PROGRAM can be served", nullptr},
+	{"skip", "INDEX", "skip the entry at which PROGRAM has failed",
+	 nullptr},
+	{nullptr, nullptr, nullptr, nullptr},
 };
 
 #define AT(field) offsetof(struct config, field)
@@ -114,7 +116,7 @@ static const struct own {
 	{AT(program.marker),
 	 {0, "marker", "TEXT", "input that makes PROGRAM print the line %m"}},
 	{AT(program.one_shot),
-	 {0, "one-shot", NULL, "run PROGRAM once for each entry"}},
+	 {0, "one-shot", nullptr, "run PROGRAM once for each entry"}},
 	{AT(program.save),
 	 {0, "save", "TEXT", "input that makes PROGRAM write its state to %f"}},
 	{AT(program.load),
@@ -126,21 +128,21 @@ static const struct own {
 	 {0, "query", "COMMAND",
 	  "answers queries; runs in PROGRAM's directory"}},
 	{AT(new_cluster),
-	 {0, "new-cluster", NULL,
+	 {0, "new-cluster", nullptr,
 	  "create a cluster of one member, which others join"}},
-	{AT(dev), {0, "dev", NULL, "one member, in a temporary directory"}},
+	{AT(dev), {0, "dev", nullptr, "one member, in a temporary directory"}},
 	{AT(insecure),
-	 {0, "insecure", NULL, "admit everybody, also beyond loopback"}},
-	{AT(cmd.verbose), {'v', "verbose", NULL, NULL}},
-	{AT(cmd.quiet), {'q', "quiet", NULL, NULL}},
+	 {0, "insecure", nullptr, "admit everybody, also beyond loopback"}},
+	{AT(cmd.verbose), {'v', "verbose", nullptr, nullptr}},
+	{AT(cmd.quiet), {'q', "quiet", nullptr, nullptr}},
 	{AT(file),
 	 {0, "config", "FILE", "read options from `name = value' lines"}},
 	{AT(print),
-	 {0, "print-config", NULL,
+	 {0, "print-config", nullptr,
 	  "print all settings and their sources, and exit"}},
 };
 #define FILE_OPTIONS (LEN(own) - 2)
-_Static_assert(LEN(own) <= OWN_MAX, "space for all options");
+static_assert(LEN(own) <= OWN_MAX, "space for all options");
 
 /* A clearer name, and the name that --print-config uses. */
 static const char *const aliases[][2] = {{"members", "cluster"},
@@ -161,8 +163,9 @@ code_of(size_t i)
 static bool
 is_set(struct config *c, size_t i)
 {
-	return own[i].row.value != NULL ? *(const char **)field(c, i) != NULL
-					: *(bool *)field(c, i);
+	return own[i].row.value != nullptr
+		       ? *(const char **)field(c, i) != nullptr
+		       : *(bool *)field(c, i);
 }
 
 static void
@@ -190,7 +193,7 @@ add_options(struct config *c)
 	for (i = 0; i < LEN(own); i++) {
 		row = own[i].row;
 		row.code = code_of(i);
-		if (row.text != NULL)
+		if (row.text != nullptr)
 			add_option(c, row);
 	}
 	c->options[c->option_count++].text = "Settings (and defaults):";
@@ -201,10 +204,10 @@ add_options(struct config *c)
 		snprintf(c->texts[i], sizeof c->texts[i],
 			 s.initial[0] != '\0' ? "%s (%s)" : "%s", s.help,
 			 s.initial);
-		add_option(c,
-			   (struct cmd_option){OPTION_SETTING + (int)i, s.name,
-					       word != NULL ? word : "[yes|no]",
-					       c->texts[i]});
+		add_option(c, (struct cmd_option){
+				      OPTION_SETTING + (int)i, s.name,
+				      word != nullptr ? word : "[yes|no]",
+				      c->texts[i]});
 	}
 }
 
@@ -220,7 +223,7 @@ static void
 warn_ignored(const struct config *c, const char *origin, const char *name,
 	     const char *lost, const char *won)
 {
-	if (lost != NULL && lost[0] != '\0' && strcmp(lost, won) != 0 &&
+	if (lost != nullptr && lost[0] != '\0' && strcmp(lost, won) != 0 &&
 	    say_has_room())
 		cmd_warn(&c->cmd, "%s: `%s = %s' is ignored; `%s' applies",
 			 origin, name, lost, won);
@@ -237,14 +240,14 @@ parse_option(struct config *c, int option)
 		rk_settings_get(c->settings, (size_t)(option - OPTION_SETTING),
 				&s);
 		if (rk_settings_set(c->settings, s.name,
-				    optarg != NULL ? optarg : "yes", "option",
-				    &err))
+				    optarg != nullptr ? optarg : "yes",
+				    "option", &err))
 			cmd_usage(&c->cmd, "option: %s", err.text);
 		return;
 	}
 	while (code_of(i) != option)
 		i++;
-	if (own[i].row.value == NULL) {
+	if (own[i].row.value == nullptr) {
 		*(bool *)field(c, i) = true;
 		return;
 	}
@@ -287,10 +290,10 @@ load_option(void *user, const char *name, const char *value)
 	for (i = 0; i < FILE_OPTIONS && strcmp(row, own[i].row.name) != 0;)
 		i++;
 	if (i == FILE_OPTIONS ||
-	    (own[i].row.value == NULL && !parse_flag(value, &is_on)))
+	    (own[i].row.value == nullptr && !parse_flag(value, &is_on)))
 		return false;
-	if (is_set(c, i) && c->from_file[i] == NULL) {
-		if (own[i].row.value != NULL)
+	if (is_set(c, i) && c->from_file[i] == nullptr) {
+		if (own[i].row.value != nullptr)
 			warn_ignored(c, c->file, name, value,
 				     *(const char **)field(c, i));
 		else if (!is_on)
@@ -300,7 +303,7 @@ load_option(void *user, const char *name, const char *value)
 		return true;
 	free(c->from_file[i]);
 	c->from_file[i] = strdup(value);
-	if (own[i].row.value == NULL)
+	if (own[i].row.value == nullptr)
 		*(bool *)field(c, i) = is_on;
 	else
 		*(const char **)field(c, i) = c->from_file[i];
@@ -313,7 +316,7 @@ load_environment(struct rk_settings *settings, struct rk_error *err)
 {
 	const char *dir = getenv("RAFT_TLS");
 
-	if (dir == NULL || config_setting(settings, "tls")[0] != '\0' ||
+	if (dir == nullptr || config_setting(settings, "tls")[0] != '\0' ||
 	    config_setting(settings, "cert")[0] != '\0')
 		return RK_OK;
 	return rk_settings_set(settings, "tls", dir, "RAFT_TLS", err);
@@ -324,7 +327,7 @@ static enum rk_code
 load(struct config *c, struct rk_error *err)
 {
 	c->has_key = config_setting(c->settings, "key")[0] != '\0';
-	if ((c->file != NULL &&
+	if ((c->file != nullptr &&
 	     rk_settings_load(c->settings, c->file, load_option, c, err)) ||
 	    load_environment(c->settings, err))
 		return err->code;
@@ -339,9 +342,10 @@ print_setting(const char *name, const char *value, const char *source)
 	size_t len = strlen(value);
 	/* The last two bytes begin the typographic quotes and blanks, which a
 	 * file may have only within quotes. */
-	bool is_quoted = len > 0 && (strpbrk(value, "#'\"\xc2\xe2") != NULL ||
-				     strchr(" \t", value[0]) != NULL ||
-				     strchr(" \t", value[len - 1]) != NULL);
+	bool is_quoted =
+		len > 0 && (strpbrk(value, "#'\"\xc2\xe2") != nullptr ||
+			    strchr(" \t", value[0]) != nullptr ||
+			    strchr(" \t", value[len - 1]) != nullptr);
 
 	printf("%s = %s", name, is_quoted ? "\"" : "");
 	for (; *value != '\0'; value++) {
@@ -361,12 +365,12 @@ print_config(struct config *c)
 	size_t i;
 
 	for (i = 0; i < FILE_OPTIONS; i++) {
-		if (own[i].row.value == NULL)
+		if (own[i].row.value == nullptr)
 			value = is_set(c, i) ? "true" : "false";
 		else
 			value = is_set(c, i) ? *(const char **)field(c, i) : "";
 		source = is_set(c, i) ? "option" : "default";
-		if (c->from_file[i] != NULL)
+		if (c->from_file[i] != nullptr)
 			source = c->file;
 		else if (value == getenv("RAFT_DATA_DIR"))
 			source = "RAFT_DATA_DIR";
@@ -410,8 +414,8 @@ main(int argc, char **argv)
 	if (argc > 1 && strcmp(argv[1], "skip") == 0)
 		return skip_main(argc - 1, argv + 1);
 	cmd_signals_end_early();
-	if (c.dir != NULL && *c.dir == '\0')
-		c.dir = NULL;
+	if (c.dir != nullptr && *c.dir == '\0')
+		c.dir = nullptr;
 	c.settings = rk_settings_new();
 	add_options(&c);
 	cmd_begin(&c.cmd, &spec);
@@ -426,9 +430,9 @@ main(int argc, char **argv)
 		cmd_usage(&c.cmd, "skip must be the first argument");
 	} else {
 		/* A witness may share the options of the data members. */
-		if (command == commands && argv[optind] == NULL &&
+		if (command == commands && argv[optind] == nullptr &&
 		    is_witness(&c))
-			c.program = (struct program_options){.reply = NULL};
+			c.program = (struct program_options){};
 		program = program_parse(&c.cmd, &c.program, argv + optind);
 		status = command == commands ? serve_run(&c, program)
 					     : check_run(&c.cmd, &program);

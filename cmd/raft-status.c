@@ -124,7 +124,7 @@ print_leader(const struct cmd *c, const struct rk_cluster_status *s)
 	for (m = s->members; m < s->members + s->count; m++)
 		has_tls |= rk_member_value(m, "certificate_until", url,
 					   sizeof url);
-	if (has_tls && given != NULL && strstr(given, "unix:") != NULL &&
+	if (has_tls && given != nullptr && strstr(given, "unix:") != nullptr &&
 	    !cmd_is_encrypted(&c->tls) &&
 	    strncmp(s->leader_url, "http://", 7) == 0)
 		printf("https://%s\n", s->leader_url + 7);
@@ -145,7 +145,7 @@ wait_for(struct rk_client *client, struct wait *w, bool prints_leader)
 	if (rc)
 		return cmd_fail(w->cmd, &err);
 	if (!is_reached(w, s))
-		rc = cmd_error(&err, RK_NO_LEADER, NULL,
+		rc = cmd_error(&err, RK_NO_LEADER, nullptr,
 			       "timed out waiting for %s; %s", w->text,
 			       describe(s, state));
 	else if (prints_leader)
@@ -197,27 +197,27 @@ enum {
 
 static const struct cmd_option options[] = {
 	{'w', "watch", "[SEC]", "refresh every SEC seconds (1)"},
-	{OPTION_WORK, "work", NULL,
+	{OPTION_WORK, "work", nullptr,
 	 "show jobs, queues and locks; exit 1 if one failed"},
 	{OPTION_METRICS, "metrics", "DIR",
 	 "write metrics of --work there, for node_exporter"},
 	{OPTION_WAIT, "wait-for", STATES,
 	 "wait until the cluster is in this state"},
 	{OPTION_WAIT, "wait", STATES, ""},
-	{OPTION_LEADER, "leader", NULL, "print the leader's URL"},
-	{OPTION_IS_LEADER, "is-leader", NULL,
+	{OPTION_LEADER, "leader", nullptr, "print the leader's URL"},
+	{OPTION_IS_LEADER, "is-leader", nullptr,
 	 "exit 0 if the first endpoint is the leader"},
-	{OPTION_CHECK, "plugin", NULL,
+	{OPTION_CHECK, "plugin", nullptr,
 	 "act as a monitoring plugin, also with --work"},
-	{OPTION_CHECK, "check", NULL, ""},
-	{OPTION_GROUPS, "groups", NULL,
+	{OPTION_CHECK, "check", nullptr, ""},
+	{OPTION_GROUPS, "groups", nullptr,
 	 "show the progress of raft-each groups"},
 	{'t', "wait-timeout", "DUR",
 	 "limit for --wait (10s), or for a member (1s)"},
-	{0, "json", NULL, "print a JSON object per row"},
+	{0, "json", nullptr, "print a JSON object per row"},
 	{OPTION_FIELDS, "fields", "NAME,...",
 	 "print these fields of -J, separated by tabs"},
-	{0, NULL, NULL, NULL},
+	{0, nullptr, nullptr, nullptr},
 };
 
 static const struct cmd_spec spec = {
@@ -246,8 +246,8 @@ struct status {
 	uint64_t watch_ms;   /* 0: once. */
 	int mode;            /* One of the options, or 0. */
 	unsigned modes;      /* All that were given; see bit_of(). */
-	const char *metrics; /* The directory; NULL: none. */
-	const char *fields;  /* The value of --fields; NULL: none. */
+	const char *metrics; /* The directory; null: none. */
+	const char *fields;  /* The value of --fields; null: none. */
 	struct rates rates;
 };
 
@@ -280,7 +280,7 @@ note_signer(const struct cmd *c, const struct rk_cluster_status *s)
 static void
 note_rates(const struct cmd *c, const struct rk_cluster_status *s)
 {
-	const struct rk_member_status *m, *leader = NULL;
+	const struct rk_member_status *m, *leader = nullptr;
 	char name[64], size[64];
 	uint64_t rate;
 
@@ -288,7 +288,8 @@ note_rates(const struct cmd *c, const struct rk_cluster_status *s)
 		if (m->id == s->leader)
 			leader = m;
 	}
-	for (m = s->members; leader != NULL && m < s->members + s->count; m++) {
+	for (m = s->members; leader != nullptr && m < s->members + s->count;
+	     m++) {
 		if (!m->has_stream ||
 		    m->stream.match + m->stream.lag < m->stream.next)
 			continue;
@@ -306,7 +307,7 @@ note_rates(const struct cmd *c, const struct rk_cluster_status *s)
 static bool
 prints_table(const struct status *st)
 {
-	return !st->cmd.json && st->fields == NULL;
+	return !st->cmd.json && st->fields == nullptr;
 }
 
 static void
@@ -472,7 +473,7 @@ parse(struct status *st, int argc, char **argv)
 			parse_wait(&st->cmd, optarg, &st->wait);
 		} else if (option == 'w') {
 			st->watch_ms = 1000;
-			if (optarg != NULL)
+			if (optarg != nullptr)
 				st->watch_ms = cmd_duration_ms(
 					&st->cmd, "--watch", optarg);
 		} else if (option == OPTION_METRICS) {
@@ -484,11 +485,11 @@ parse(struct status *st, int argc, char **argv)
 			st->modes |= bit_of(option);
 		}
 	}
-	if (argv[optind] != NULL)
+	if (argv[optind] != nullptr)
 		cmd_usage(&st->cmd, "unexpected argument '%s'", argv[optind]);
-	if (st->metrics != NULL && st->metrics[0] == '\0')
+	if (st->metrics != nullptr && st->metrics[0] == '\0')
 		cmd_usage(&st->cmd, "--metrics: the directory is missing");
-	if (st->metrics != NULL && st->mode != OPTION_WORK) {
+	if (st->metrics != nullptr && st->mode != OPTION_WORK) {
 		if (st->mode != 0)
 			cmd_usage(&st->cmd, "--metrics goes only with --work");
 		st->mode = OPTION_METRICS;
@@ -499,10 +500,10 @@ parse(struct status *st, int argc, char **argv)
 			  "--wait-for does not go with --work or --metrics");
 	if (st->mode == OPTION_LEADER && st->wait.state == WAIT_NONE)
 		parse_wait(&st->cmd, "leader", &st->wait);
-	if (st->mode == OPTION_WORK && st->metrics == NULL &&
+	if (st->mode == OPTION_WORK && st->metrics == nullptr &&
 	    (st->modes & bit_of(OPTION_CHECK)))
 		st->mode = OPTION_CHECK;
-	if (st->fields != NULL)
+	if (st->fields != nullptr)
 		check_fields(st);
 	note_ignored(st);
 }
@@ -510,7 +511,7 @@ parse(struct status *st, int argc, char **argv)
 int
 main(int argc, char **argv)
 {
-	struct status st = {.mode = 0};
+	struct status st = {};
 	int status;
 
 	parse(&st, argc, argv);

@@ -44,7 +44,7 @@ grow(struct input *in, size_t cap)
 {
 	char *data = realloc(in->data, cap);
 
-	if (data == NULL)
+	if (data == nullptr)
 		abort();
 	in->data = data;
 	in->cap = cap;
@@ -59,8 +59,8 @@ input_open(struct input *in, char **args, int fd, int separator, bool is_whole)
 			     .fd = fd,
 			     .separator = separator,
 			     .is_whole = is_whole};
-	in->at_end = args != NULL;
-	if (args != NULL)
+	in->at_end = args != nullptr;
+	if (args != nullptr)
 		return;
 	grow(in, is_whole ? INPUT_WHOLE_BYTES + 1 : BUFFER_BYTES);
 	in->is_file = fstat(fd, &st) == 0 && S_ISREG(st.st_mode);
@@ -111,7 +111,7 @@ is_stuck(const struct input *in)
 {
 	return in->len == in->cap &&
 	       (in->separator < 0 || memchr(in->data + in->start, in->separator,
-					    in->len - in->start) == NULL);
+					    in->len - in->start) == nullptr);
 }
 
 /* The caller no longer uses the earlier entries, so the data may move. */
@@ -149,11 +149,11 @@ is_skipped(const struct input *in, const char *begin, const char *end)
 {
 	const struct rk_data line = {begin, (size_t)(end - begin)};
 
-	if (in->key_separator == NULL || in->separator < 0)
+	if (in->key_separator == nullptr || in->separator < 0)
 		return in->is_json && is_blank(begin, end);
 	return is_blank(begin + encoding_mark_bytes(line), end) &&
 	       memmem(begin, line.len, in->key_separator,
-		      strlen(in->key_separator)) == NULL;
+		      strlen(in->key_separator)) == nullptr;
 }
 
 uint64_t
@@ -163,7 +163,7 @@ input_number(const struct input *in, const struct rk_data *entries, size_t at)
 	uint64_t number = in->passed + 1;
 	const char *p;
 
-	if (in->args != NULL || in->separator < 0)
+	if (in->args != nullptr || in->separator < 0)
 		return number + at;
 	for (p = in->data + in->taken; p < end; p++)
 		number += *p == (char)in->separator;
@@ -187,15 +187,15 @@ take_ready(struct input *in, struct rk_data *entries, size_t most,
 	in->taken = in->start;
 	while (count < most && size < size_bytes && in->start < in->len) {
 		begin = in->data + in->start;
-		end = in->separator < 0 ? NULL
+		end = in->separator < 0 ? nullptr
 					: memchr(begin, in->separator,
 						 in->len - in->start);
-		if (end == NULL && (!in->at_end || in->error != 0))
+		if (end == nullptr && (!in->at_end || in->error != 0))
 			break; /* The entry is not complete yet. */
-		is_cut = end == NULL && in->separator >= 0;
+		is_cut = end == nullptr && in->separator >= 0;
 		if (is_cut && count > 0 && in->isolates_last)
 			break;
-		if (end == NULL)
+		if (end == nullptr)
 			end = in->data + in->len;
 		in->passing++;
 		if (!is_skipped(in, begin, end)) {
@@ -218,7 +218,7 @@ take_args(struct input *in, struct rk_data *entries, size_t most)
 	size_t count;
 
 	in->passed += in->passing;
-	for (count = 0; count < most && *in->args != NULL; count++) {
+	for (count = 0; count < most && *in->args != nullptr; count++) {
 		entries[count].data = *in->args;
 		entries[count].len = strlen(*in->args++);
 	}
@@ -232,8 +232,8 @@ wait_for_input(struct input *in, struct cmd_signals *signals)
 	struct pollfd p[2] = {{in->fd, POLLIN, 0}, {signals->fd, POLLIN, 0}};
 	int count = poll(p, 2, IDLE_MS);
 
-	if (count == 0 && in->on_idle != NULL && !in->on_idle(in->user))
-		in->on_idle = NULL;
+	if (count == 0 && in->on_idle != nullptr && !in->on_idle(in->user))
+		in->on_idle = nullptr;
 	if (count <= 0)
 		return;
 	if (p[1].revents != 0)
@@ -248,7 +248,7 @@ input_take(struct input *in, struct cmd_signals *signals,
 {
 	size_t count = 0;
 
-	if (in->args != NULL)
+	if (in->args != nullptr)
 		return take_args(in, entries, most);
 	while (signals->count == 0) {
 		while (in->len - in->start < size_bytes && is_ready(in))
@@ -259,7 +259,7 @@ input_take(struct input *in, struct cmd_signals *signals,
 			break;
 		wait_for_input(in, signals);
 		/* The next entry may be months away. */
-		if (in->client != NULL)
+		if (in->client != nullptr)
 			rk_client_renew_certificate(in->client);
 	}
 	return count;
@@ -281,7 +281,7 @@ input_count_all(struct input *in)
 
 	in->at_end = true;
 	in->error = 0;
-	while (in->args == NULL && take_ready(in, &entry, 1, SIZE_MAX) > 0)
+	while (in->args == nullptr && take_ready(in, &entry, 1, SIZE_MAX) > 0)
 		continue;
 	return in->count;
 }
@@ -289,8 +289,8 @@ input_count_all(struct input *in)
 bool
 input_is_done(const struct input *in)
 {
-	if (in->args != NULL)
-		return *in->args == NULL;
+	if (in->args != nullptr)
+		return *in->args == nullptr;
 	return in->at_end && in->start == in->len;
 }
 
@@ -299,7 +299,7 @@ input_progress(const struct input *in)
 {
 	if (in->size_bytes > 0)
 		cmd_progress_at(in->read_bytes - (in->len - in->start),
-				in->size_bytes, NULL);
+				in->size_bytes, nullptr);
 	else
 		cmd_progress_at(in->passed + in->passing, 0, "entries");
 }

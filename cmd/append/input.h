@@ -8,11 +8,11 @@
 
 /* The input. A descriptor is read ahead, into a buffer of limited size. */
 struct input {
-	char **args; /* The arguments that are left; NULL: read `fd`. */
+	char **args; /* The arguments that are left; null: read `fd`. */
 	int fd;
 	/* The byte that ends an entry; -1: all input is one entry. */
 	int separator;
-	/* Of -K, whose blank lines are skipped; NULL: entries have no keys. */
+	/* Of -K, whose blank lines are skipped; null: entries have no keys. */
 	const char *key_separator;
 	bool is_json;   /* Entries are JSON lines; blank lines are skipped. */
 	bool is_whole;  /* See input_open(). */
@@ -28,7 +28,7 @@ struct input {
 	 * call it again. */
 	bool (*on_idle)(void *user);
 	void *user;
-	/* Renews its certificate while the input is awaited; may be NULL. */
+	/* Renews its certificate while the input is awaited; may be null. */
 	struct rk_client *client;
 	/* Arguments or lines that were used before the last call of
 	 * input_take(). */

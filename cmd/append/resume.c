@@ -51,7 +51,7 @@ begin(const struct cmd *c, const char *name, struct resume *r)
 {
 	int end = 0;
 
-	if (name == NULL) {
+	if (name == nullptr) {
 		rk_session_new(r->file.session);
 		return;
 	}
@@ -70,11 +70,11 @@ resume_open(const struct cmd *c, const char *session, struct resume *r)
 
 	r->cmd = c;
 	r->file.hash = r->seen_hash = HASH_FNV_EMPTY;
-	r->is_own = session == NULL && r->file.path == NULL;
+	r->is_own = session == nullptr && r->file.path == nullptr;
 	begin(c, session, r);
-	if (r->file.path != NULL && resume_file_open(c, &r->file, &err))
+	if (r->file.path != nullptr && resume_file_open(c, &r->file, &err))
 		exit(cmd_fail(c, &err));
-	if (session != NULL && strcmp(session, r->file.session) != 0)
+	if (session != nullptr && strcmp(session, r->file.session) != 0)
 		cmd_usage(c, "%s belongs to session %s, not %s", r->file.path,
 			  r->file.session, session);
 }
@@ -104,9 +104,9 @@ resume_check_key(struct resume *r, const struct rk_keyed *keyed)
 	char before[KEY_OPTION_BYTES], now[KEY_OPTION_BYTES];
 	struct rk_error err;
 
-	if (keyed->key != NULL)
+	if (keyed->key != nullptr)
 		snprintf(key, sizeof key, "%s", keyed->key);
-	else if (keyed->separator != NULL)
+	else if (keyed->separator != nullptr)
 		snprintf(key, sizeof key, RESUME_SPLIT_KEYS "%.*s",
 			 (int)strcspn(keyed->separator, "\n"),
 			 keyed->separator);
@@ -131,9 +131,10 @@ resume_save(struct resume *r, struct rk_error *err)
 	struct rk_error why;
 	char in[48];
 
-	if (r->file.path == NULL || resume_file_save(&r->file, &why) == RK_OK)
+	if (r->file.path == nullptr ||
+	    resume_file_save(&r->file, &why) == RK_OK)
 		return RK_OK;
-	cmd_error(err, RK_UNKNOWN, NULL, "%s", why.text);
+	cmd_error(err, RK_UNKNOWN, nullptr, "%s", why.text);
 	resume_summary(r, in, sizeof in);
 	snprintf(err->hint, sizeof err->hint,
 		 "%s, but the file does not say so. Repeat the same command: "
@@ -150,7 +151,7 @@ number(struct resume *r, struct rk_batch *batch)
 
 	batch->session = f->session;
 	batch->first_seq = f->acknowledged + 1 - f->before;
-	if (f->path == NULL || (f->before == 0 && f->replaced == 0))
+	if (f->path == nullptr || (f->before == 0 && f->replaced == 0))
 		return;
 	expired_name_successor(f->session, f->replaced, f->before,
 			       r->successor);
@@ -187,7 +188,7 @@ may_succeed(const struct resume *r, struct rk_client *client,
 	const struct resume_file *f = &r->file;
 	char successor[17];
 
-	if (f->acknowledged == f->before || f->path == NULL)
+	if (f->acknowledged == f->before || f->path == nullptr)
 		return f->acknowledged > f->before && r->is_own;
 	expired_name_successor(f->session, f->replaced, f->acknowledged,
 			       successor);
@@ -217,8 +218,8 @@ resume_watch(struct resume *r, struct input *input, bool has_condition)
 {
 	r->input = input;
 	input->user = r;
-	input->isolates_last = r->file.path != NULL && !has_condition;
-	input->on_idle = r->file.path != NULL ? on_idle : NULL;
+	input->isolates_last = r->file.path != nullptr && !has_condition;
+	input->on_idle = r->file.path != nullptr ? on_idle : nullptr;
 }
 
 static enum rk_code
@@ -260,7 +261,7 @@ resume_skip(struct resume *r, const struct rk_data *entries, size_t *count,
 		r->seen = f->acknowledged -= has_grown;
 		f->hash = r->seen_hash = has_grown ? before_last : r->seen_hash;
 	}
-	r->is_cut = f->path != NULL && r->input->is_cut && *skip < *count;
+	r->is_cut = f->path != nullptr && r->input->is_cut && *skip < *count;
 	*count -= r->is_cut;
 	return has_grown && *skip < *count
 		       ? complete_fragment(r, f->fragment, err)
@@ -305,15 +306,15 @@ static enum rk_code
 append(const struct resume *r, const struct sending *s, struct rk_batch batch,
        struct rk_appended *done, struct rk_error *err)
 {
-	struct rk_data *copy = NULL;
+	struct rk_data *copy = nullptr;
 	enum rk_code rc;
 
 	/* Only here, as the hash in a file of --resume includes the marks. */
-	if (s->keyed->separator != NULL) {
+	if (s->keyed->separator != nullptr) {
 		copy = text_without_marks(batch.entries, batch.count);
 		batch.entries = copy;
 	}
-	if (s->later != NULL)
+	if (s->later != nullptr)
 		rc = rk_client_append_later(s->client, &batch, s->keyed,
 					    s->later, done, s->there, err);
 	else if (r->input->is_whole)
@@ -351,7 +352,7 @@ settle_pending(struct resume *r, const struct sending *s, struct rk_error *err)
 	struct resume_file *f = &r->file;
 	const size_t len =
 		f->pending != 0 ? find_fragment(f->hash, line, f->pending) : 0;
-	struct rk_appended done = {.count = 0};
+	struct rk_appended done = {};
 
 	if (len == 0)
 		return RK_OK;
@@ -427,7 +428,7 @@ note_done(struct resume *r, const struct sending *s)
 
 	f->acknowledged += done->count;
 	r->seen += done->count;
-	for (i = 0; f->path != NULL && i < done->count; i++)
+	for (i = 0; f->path != nullptr && i < done->count; i++)
 		f->hash = hash_add(f->hash, &s->batch->entries[i]);
 	r->is_at_end = !done->replayed;
 	f->fragment = 0;
@@ -447,14 +448,14 @@ resume_append(struct resume *r, struct rk_client *client,
 {
 	struct resume_file *f = &r->file;
 	const bool lacks_end = r->input->lacks_end && !r->is_cut;
-	const bool may_repeat = f->path != NULL && !r->input->is_whole;
-	const bool has_one_key =
-		keyed->separator == NULL && !batch->is_json && later == NULL;
+	const bool may_repeat = f->path != nullptr && !r->input->is_whole;
+	const bool has_one_key = keyed->separator == nullptr &&
+				 !batch->is_json && later == nullptr;
 	const uint64_t last_whole = f->acknowledged + batch->count - lacks_end;
 	struct sending s = {client, batch, keyed, later, done, there, false, 0};
 	enum rk_code rc;
 
-	*done = (struct rk_appended){.count = 0};
+	*done = (struct rk_appended){};
 	*there = RK_KEY_NO_INDEX;
 	/* A line of JSON that is valid is whole. */
 	s.may_be_cut = may_repeat && lacks_end && !batch->is_json;
@@ -469,7 +470,7 @@ resume_append(struct resume *r, struct rk_client *client,
 	if (!rc)
 		rc = send_batch(r, &s, err);
 	if (done->expired && done->count == 0 &&
-	    may_succeed(r, client, batch, has_one_key ? keyed->key : NULL)) {
+	    may_succeed(r, client, batch, has_one_key ? keyed->key : nullptr)) {
 		if (r->is_own)
 			rk_session_new(f->session);
 		f->before = f->acknowledged;
@@ -505,13 +506,13 @@ resume_explain(const struct resume *r, bool are_arguments, struct rk_error *err)
 		       "it may be committed. To repeat safely: raft-append "
 		       "--session=%s%s%s%s",
 		       r->file.session,
-		       r->file.path != NULL ? " --resume=" : "",
-		       r->file.path != NULL
+		       r->file.path != nullptr ? " --resume=" : "",
+		       r->file.path != nullptr
 			       ? rk_shell_word(r->file.path, word, sizeof word)
 			       : "",
 		       are_arguments ? " and the same options and arguments"
 				     : " with the same options and input");
-	if (r->file.before > 0 && r->file.path == NULL)
+	if (r->file.before > 0 && r->file.path == nullptr)
 		snprintf(err->hint + len, sizeof err->hint - (size_t)len,
 			 ", from number %" PRIu64 " on", r->file.before + 1);
 }

@@ -60,7 +60,7 @@ struct resume {
 };
 
 /* Begin a session, or continue the one in the file at r->file.path, once no
- * other run uses that. `session` may be NULL. Exits if the file has another
+ * other run uses that. `session` may be null. Exits if the file has another
  * session. */
 void resume_open(const struct cmd *c, const char *session, struct resume *r);
 
@@ -78,20 +78,20 @@ void resume_watch(struct resume *r, struct input *input, bool has_condition);
  * already. With --resume, `*count` is reduced by an entry that is still being
  * written to a file: a later run takes the whole one. RK_REJECTED if other
  * entries were appended under these numbers. */
-RK_CHECKED enum rk_code resume_skip(struct resume *r,
-				    const struct rk_data *entries,
-				    size_t *count, size_t *skip,
-				    struct rk_error *err);
+[[nodiscard]] enum rk_code resume_skip(struct resume *r,
+				       const struct rk_data *entries,
+				       size_t *count, size_t *skip,
+				       struct rk_error *err);
 
 /* The input has ended. RK_REJECTED if it had some entries, but fewer than are
  * in the log, or if its last entry was not complete. */
-RK_CHECKED enum rk_code resume_end(struct resume *r, struct rk_error *err);
+[[nodiscard]] enum rk_code resume_end(struct resume *r, struct rk_error *err);
 
 /* Append the next entries: set the batch's session and sequence numbers, then
  * call rk_client_append_keyed(), or rk_client_append_whole() if the input is
- * read as a whole, or rk_client_append_later() unless `later` is NULL. Call
+ * read as a whole, or rk_client_append_later() unless `later` is null. Call
  * resume_save() afterwards, whatever the result. */
-RK_CHECKED enum rk_code
+[[nodiscard]] enum rk_code
 resume_append(struct resume *r, struct rk_client *client,
 	      struct rk_batch *batch, const struct rk_keyed *keyed,
 	      const struct rk_later *later, struct rk_appended *done,
@@ -116,6 +116,6 @@ void resume_advise(const struct resume *r, const char *lead, uint64_t last,
 
 /* Save the file of --resume, if there is one. RK_UNKNOWN if that fails, because
  * the entries are in the log nevertheless. */
-RK_CHECKED enum rk_code resume_save(struct resume *r, struct rk_error *err);
+[[nodiscard]] enum rk_code resume_save(struct resume *r, struct rk_error *err);
 
 #endif /* APPEND_RESUME_H */

@@ -28,8 +28,8 @@ parse_input(const char *text, struct resume_file *f)
 	sscanf(text, "input %16[0-9] %16[0-9a-f]%n", number, hash, &end);
 	if (end == 0)
 		return text;
-	if (strtoull(number, NULL, 10) == f->acknowledged)
-		f->hash = strtoull(hash, NULL, 16);
+	if (strtoull(number, nullptr, 10) == f->acknowledged)
+		f->hash = strtoull(hash, nullptr, 16);
 	return text + end + (text[end] == '\n');
 }
 
@@ -42,7 +42,7 @@ parse_number(const char *text, const char *name, uint64_t *value)
 
 	if (strncmp(text, name, strlen(name)) == 0)
 		sscanf(text, "%*s %16[0-9]%n", number, &end);
-	*value = strtoull(number, NULL, 10);
+	*value = strtoull(number, nullptr, 10);
 	return end == 0 ? text : text + end + (text[end] == '\n');
 }
 
@@ -76,7 +76,7 @@ parse(const char *text, struct resume_file *f)
 		f->cluster[0] = '\0';
 	if (end == 0)
 		return false;
-	f->acknowledged = strtoull(number, NULL, 10);
+	f->acknowledged = strtoull(number, nullptr, 10);
 	text = parse_number(parse_input(text + end, f), "before ", &f->before);
 	text = parse_number(text, "fragment ", &f->fragment);
 	text = parse_number(text, "pending ", &f->pending);
@@ -231,7 +231,7 @@ open_temporary(struct resume_file *f, struct temporary *a, struct rk_error *err)
 	const int len = snprintf(a->path, sizeof a->path, "%s.new", f->path);
 
 	if (len < 0 || (size_t)len >= sizeof a->path)
-		return cmd_error(err, RK_FAILED, NULL, "%s: name too long",
+		return cmd_error(err, RK_FAILED, nullptr, "%s: name too long",
 				 f->path);
 	for (;;) {
 		a->fd = open(a->path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC,
@@ -241,7 +241,7 @@ open_temporary(struct resume_file *f, struct temporary *a, struct rk_error *err)
 		if (a->fd >= 0)
 			close(a->fd);
 		else if (errno != EEXIST)
-			return fail_to("write", f->path, NULL, err);
+			return fail_to("write", f->path, nullptr, err);
 		else if (clear_way(f, a, err))
 			return err->code;
 	}
@@ -256,14 +256,14 @@ replace(struct resume_file *f, const struct temporary *a, struct rk_error *err)
 	format(f, text);
 	if (write(a->fd, text, strlen(text)) != (ssize_t)strlen(text) ||
 	    fsync(a->fd) < 0 || rename(a->path, f->path) < 0) {
-		fail_to("write", f->path, NULL, err);
+		fail_to("write", f->path, nullptr, err);
 		close(a->fd);
 		return err->code;
 	}
 	resume_file_close(f);
 	f->fd = a->fd;
 	if (!cmd_sync_directory_of(f->path))
-		return fail_to("write", f->path, NULL, err);
+		return fail_to("write", f->path, nullptr, err);
 	memcpy(f->saved, text, sizeof text);
 	return RK_OK;
 }
@@ -292,7 +292,7 @@ load(struct resume_file *f, struct rk_error *err)
 	char text[RESUME_FILE_BYTES] = "";
 
 	if (read(f->fd, text, sizeof text - 1) < 0)
-		return fail_to("read", f->path, NULL, err);
+		return fail_to("read", f->path, nullptr, err);
 	normalize(text);
 	if (!parse(text, f))
 		return cmd_error(err, RK_CORRUPT,
@@ -313,7 +313,7 @@ try_open(struct resume_file *f, struct rk_error *err)
 		f->fd = open(f->path, O_RDONLY | O_CLOEXEC);
 	if (f->fd < 0)
 		return errno == ENOENT ? create(f, err)
-				       : fail_to("read", f->path, NULL, err);
+				       : fail_to("read", f->path, nullptr, err);
 	return lock(f, f->fd, f->path) ? load(f, err) : RK_ABSENT;
 }
 

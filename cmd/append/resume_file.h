@@ -36,7 +36,7 @@
 #define RESUME_SPLIT_KEYS "*K"
 
 struct resume_file {
-	const char *path; /* NULL: the run has no file. */
+	const char *path; /* Null: the run has no file. */
 	char session[65];
 	char cluster[65];      /* Empty: not known yet. */
 	uint64_t acknowledged; /* Entries 1 to this are committed. */
@@ -57,13 +57,13 @@ struct resume_file {
 /* Lock and read the file at f->path; if there is none, create it from `f`.
  * While another run has the lock, say so and wait. RK_CORRUPT if --resume did
  * not write the file. */
-RK_CHECKED enum rk_code resume_file_open(const struct cmd *c,
-					 struct resume_file *f,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code resume_file_open(const struct cmd *c,
+					    struct resume_file *f,
+					    struct rk_error *err);
 
 /* Replace the file durably, unless `f` is unchanged. */
-RK_CHECKED enum rk_code resume_file_save(struct resume_file *f,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code resume_file_save(struct resume_file *f,
+					    struct rk_error *err);
 
 void resume_file_close(struct resume_file *f);
 

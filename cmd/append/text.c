@@ -13,7 +13,7 @@
 /* So many bytes of an entry's line include its type. */
 #define HEAD_BYTES 96
 
-/* What is odd about a line's data; NULL: nothing. */
+/* What is odd about a line's data; null: nothing. */
 static const char *
 judge_data(const struct input *in, struct rk_data line, bool is_first)
 {
@@ -27,18 +27,18 @@ judge_data(const struct input *in, struct rk_data line, bool is_first)
 		       "it: iconv -f UTF-16 -t UTF-8";
 	if (line.len != 0 && p[line.len - 1] == '\r')
 		return "the CR at its end is kept as data" CONVERT;
-	if (in->key_separator == NULL && encoding_mark_bytes(line) != 0)
+	if (in->key_separator == nullptr && encoding_mark_bytes(line) != 0)
 		return "its byte order mark is kept as data" CONVERT;
-	return NULL;
+	return nullptr;
 }
 
 static bool
 has_text(struct rk_data line, const char *text)
 {
-	return memmem(line.data, line.len, text, strlen(text)) != NULL;
+	return memmem(line.data, line.len, text, strlen(text)) != nullptr;
 }
 
-/* What is odd about a line of JSON; NULL: nothing. The lines of an export begin
+/* What is odd about a line of JSON; null: nothing. The lines of an export begin
  * with the index, and have the type before the data. */
 static const char *
 judge_json(struct rk_data line)
@@ -49,10 +49,10 @@ judge_json(struct rk_data line)
 	     has_text(line, ",\"type\":\"configuration\",")))
 		return "this record of a cluster is appended as data; select "
 		       "the data first, as raft-snapshot(1) shows";
-	return NULL;
+	return nullptr;
 }
 
-/* What is odd about an entry's key; NULL: nothing. */
+/* What is odd about an entry's key; null: nothing. */
 static const char *
 judge_key(const struct input *in, struct rk_data entry)
 {
@@ -62,13 +62,13 @@ judge_key(const struct input *in, struct rk_data entry)
 	const char *end =
 		memmem(key, entry.len - mark, separator, strlen(separator));
 
-	if (end == NULL || end == key)
-		return NULL;
+	if (end == nullptr || end == key)
+		return nullptr;
 	if (key[0] == '#')
 		return "its key begins with #; -K knows no comments";
 	if (key[0] == ' ' || end[-1] == ' ')
 		return "the blanks around its key are part of the key";
-	return NULL;
+	return nullptr;
 }
 
 static const char *
@@ -124,11 +124,11 @@ static bool
 note(const struct cmd *c, const struct input *in, const struct rk_data *entries,
      size_t at, const char *oddity)
 {
-	if (oddity != NULL)
+	if (oddity != nullptr)
 		cmd_note(c, "%s %" PRIu64 ": %s",
-			 in->args != NULL ? "argument" : "line",
+			 in->args != nullptr ? "argument" : "line",
 			 input_number(in, entries, at), oddity);
-	return oddity != NULL;
+	return oddity != nullptr;
 }
 
 void
@@ -136,7 +136,7 @@ text_check(struct text_notes *notes, const struct cmd *c,
 	   const struct input *in, const struct rk_data *entries, size_t count)
 {
 	bool is_text =
-		in->args == NULL && in->separator == '\n' && !in->is_json;
+		in->args == nullptr && in->separator == '\n' && !in->is_json;
 	size_t i;
 
 	for (i = 0; is_text && !notes->has_data && i < count; i++)
@@ -146,8 +146,8 @@ text_check(struct text_notes *notes, const struct cmd *c,
 	for (i = 0; in->is_json && !notes->has_data && i < count; i++)
 		notes->has_data =
 			note(c, in, entries, i, judge_json(entries[i]));
-	for (i = 0;
-	     in->is_json && notes->key != NULL && !notes->has_key && i < count;
+	for (i = 0; in->is_json && notes->key != nullptr && !notes->has_key &&
+		    i < count;
 	     i++) {
 		if (has_other_key(entries[i], notes->key))
 			notes->has_key =
@@ -155,8 +155,8 @@ text_check(struct text_notes *notes, const struct cmd *c,
 				     "its own key overrides -k; jq -c "
 				     "'del(.key)' removes the keys of lines");
 	}
-	for (i = 0; in->key_separator != NULL && !notes->has_key && i < count;
-	     i++)
+	for (i = 0;
+	     in->key_separator != nullptr && !notes->has_key && i < count; i++)
 		notes->has_key =
 			note(c, in, entries, i, judge_key(in, entries[i]));
 }
@@ -167,7 +167,7 @@ text_without_marks(const struct rk_data *entries, size_t count)
 	struct rk_data *copy = calloc(count, sizeof *copy);
 	size_t i, mark;
 
-	if (copy == NULL)
+	if (copy == nullptr)
 		abort();
 	for (i = 0; i < count; i++) {
 		mark = encoding_mark_bytes(entries[i]);

@@ -9,7 +9,7 @@
 
 /* What was noted so far. */
 struct text_notes {
-	const char *key; /* Of -k; or NULL. */
+	const char *key; /* Of -k; or null. */
 	bool has_data;
 	bool has_key;
 };

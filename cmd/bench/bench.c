@@ -207,7 +207,7 @@ print_floor(const struct bench *b)
 	double cpu_s, syncs;
 
 	per_thousand(b, &cpu_s, &syncs);
-	if (b->limits != NULL)
+	if (b->limits != nullptr)
 		printf("\nfloor three bare processes, files in %s\n",
 		       b->floor_dir);
 	else
@@ -218,7 +218,7 @@ print_floor(const struct bench *b)
 	printf("ratio rate %.2f p50 %.2f p99 %.2f\n", bench_ratio(b),
 	       ratio_of(ms_at(r, 0.5), ms_at(f, 0.5)),
 	       ratio_of(ms_at(r, 0.99), ms_at(f, 0.99)));
-	if (b->limits != NULL)
+	if (b->limits != nullptr)
 		print_limits(limits_result(b->limits));
 }
 
@@ -243,7 +243,7 @@ print_floor_json(const struct bench *b)
 
 	per_thousand(b, &cpu_s, &syncs);
 	printf(",\"ratio\":%.4f,\"floor\":{", bench_ratio(b));
-	if (b->limits != NULL) {
+	if (b->limits != nullptr) {
 		fputs("\"directory\":", stdout);
 		cmd_print_json_text(stdout, b->floor_dir);
 		putchar(',');
@@ -251,7 +251,7 @@ print_floor_json(const struct bench *b)
 	print_rate_json(load_result(b->floor_load));
 	printf(",\"cpu_s_per_1000\":%.5f,\"syncs_per_1000\":%.3f", cpu_s,
 	       syncs);
-	if (b->limits != NULL)
+	if (b->limits != nullptr)
 		print_limits_json(limits_result(b->limits));
 	putchar('}');
 }
@@ -275,7 +275,7 @@ bench_rate(const struct load_result *r)
 double
 bench_ratio(const struct bench *b)
 {
-	if (b->floor_load == NULL)
+	if (b->floor_load == nullptr)
 		return 0;
 	return ratio_of(bench_rate(load_result(b->load)),
 			bench_rate(load_result(b->floor_load)));
@@ -299,9 +299,9 @@ print_text(const struct bench *b)
 	print_rate(b, r, "");
 	print_errors(r, "");
 	histogram_print(&r->latency);
-	if (b->floor_load != NULL)
+	if (b->floor_load != nullptr)
 		print_floor(b);
-	if (b->beside != NULL)
+	if (b->beside != nullptr)
 		print_beside(b);
 }
 
@@ -327,9 +327,9 @@ print_json(const struct bench *b)
 	}
 	fputs("},\"histogram\":", stdout);
 	histogram_print_json(&r->latency);
-	if (b->floor_load != NULL)
+	if (b->floor_load != nullptr)
 		print_floor_json(b);
-	if (b->beside != NULL)
+	if (b->beside != nullptr)
 		print_beside_json(b);
 	puts("}");
 }

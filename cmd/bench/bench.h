@@ -38,15 +38,15 @@ void histogram_print_json(const struct histogram *h);
 
 /* ---- Certificates and token, shared by all loads ---- */
 
-/* Read the files that rk_client_open_tls() would. `*tls` is NULL if `files` has
+/* Read the files that rk_client_open_tls() would. `*tls` is null if `files` has
  * none; the other functions accept that. RK_USAGE: a file is wrong. */
 struct load_tls;
-RK_CHECKED enum rk_code load_tls_open(const struct rk_tls *files,
-				      struct load_tls **tls,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code load_tls_open(const struct rk_tls *files,
+					 struct load_tls **tls,
+					 struct rk_error *err);
 void load_tls_close(struct load_tls *t);
 
-/* Why a handshake was denied, by either side; NULL: none was. After that, loads
+/* Why a handshake was denied, by either side; null: none was. After that, loads
  * start no more requests. */
 const struct rk_error *load_tls_denial(const struct load_tls *t);
 
@@ -89,8 +89,8 @@ struct load_settings {
 	bool has_keys;     /* Each is the value of another key. */
 	double rate;       /* Entries a second; 0: no limit. */
 	uint64_t timeout_ms;
-	struct acks *acks;    /* Kept by the caller. NULL: nobody follows. */
-	struct load_tls *tls; /* Kept by the caller. NULL: clear text. */
+	struct acks *acks;    /* Kept by the caller. Null: nobody follows. */
+	struct load_tls *tls; /* Kept by the caller. Null: clear text. */
 	/* Id of the cluster; the caller keeps the string. */
 	const char *cluster;
 	/* Called a hundred times a second while the load runs. */
@@ -115,7 +115,7 @@ struct load_result {
 
 struct load;
 
-/* A load whose clients connect when it runs. load_close() also accepts NULL.
+/* A load whose clients connect when it runs. load_close() also accepts null.
  */
 struct load *load_new(const struct load_settings *settings);
 void load_close(struct load *l);
@@ -123,8 +123,8 @@ void load_close(struct load *l);
 /* Add a member at `http://host:port` or `unix:path`. Whatever the scheme, TLS
  * is used if the settings have it, except on a unix socket. Requests go to the
  * first member, until a reply names another one as the leader. */
-RK_CHECKED enum rk_code load_target(struct load *l, rk_id id, const char *url,
-				    struct rk_error *err);
+[[nodiscard]] enum rk_code load_target(struct load *l, rk_id id,
+				       const char *url, struct rk_error *err);
 
 /* Run `other` whenever `l` runs, in the same thread. Readers that follow are
  * connected before `l` begins, and disconnected at its end; for each entry they
@@ -149,10 +149,10 @@ struct sockaddr_in;
 int floor_listen(int flags, struct sockaddr_in *at);
 
 /* Three processes that only copy what is sent to the URL into three files in
- * `dir`. floor_close() also accepts NULL. */
+ * `dir`. floor_close() also accepts null. */
 struct floor;
-RK_CHECKED enum rk_code floor_open(const char *dir, struct floor **f,
-				   struct rk_error *err);
+[[nodiscard]] enum rk_code floor_open(const char *dir, struct floor **f,
+				      struct rk_error *err);
 
 /* One process that answers each GET at the URL with a reply of a set size, head
  * included. The number may change while no request waits. */
@@ -179,9 +179,9 @@ struct limits {
 };
 
 struct limits_probe;
-RK_CHECKED enum rk_code limits_open(const char *dir, size_t size_bytes,
-				    struct limits_probe **p,
-				    struct rk_error *err);
+[[nodiscard]] enum rk_code limits_open(const char *dir, size_t size_bytes,
+				       struct limits_probe **p,
+				       struct rk_error *err);
 void limits_close(struct limits_probe *p);
 
 /* Measure for a fraction of a second; adds to the result. */
@@ -206,8 +206,8 @@ struct check {
 struct bench;
 
 /* RK_FAILED names the first condition that does not hold. */
-RK_CHECKED enum rk_code options_check_holds(const struct bench *b,
-					    struct rk_error *err);
+[[nodiscard]] enum rk_code options_check_holds(const struct bench *b,
+					       struct rk_error *err);
 
 /* ---- The program ---- */
 
@@ -219,15 +219,15 @@ struct bench {
 	uint64_t requests;
 	struct cmd_signals signals;
 	char cluster[33];
-	const char *floor_dir; /* NULL: without a floor. */
+	const char *floor_dir; /* Null: without a floor. */
 	struct floor *floor;
 	struct load *floor_load;
-	struct limits_probe *limits; /* NULL for reads. */
+	struct limits_probe *limits; /* Null for reads. */
 	bool any;            /* Read at the members of -e, not at the leader. */
 	bool is_local;       /* It can reach only its endpoints. */
 	size_t watchers;     /* Readers that follow the load. */
 	size_t writers;      /* Clients that append beside reads. */
-	struct load *beside; /* The load of `watchers` or `writers`; or NULL. */
+	struct load *beside; /* The load of `watchers` or `writers`; or null. */
 	struct load *alone;  /* With watchers: the load without. */
 	struct check check;
 	char leader[256]; /* The initial target of the load. */

@@ -86,7 +86,7 @@ floor_reserve(struct floor_bytes *b, size_t more)
 	if (b->len + more > b->cap) {
 		b->cap = 2 * (b->len + more);
 		b->data = realloc(b->data, b->cap);
-		if (b->data == NULL)
+		if (b->data == nullptr)
 			abort();
 	}
 	return b->data + b->start + b->len;
@@ -163,7 +163,7 @@ static void *
 write_all(void *user)
 {
 	struct floor_disk *d = user;
-	struct floor_bytes mine = {.data = NULL}, empty;
+	struct floor_bytes mine = {}, empty;
 	const uint64_t one = 1;
 	uint64_t last;
 
@@ -184,7 +184,7 @@ write_all(void *user)
 		if (write(d->done, &one, sizeof one) < 0)
 			_exit(1);
 	}
-	return NULL;
+	return nullptr;
 }
 
 static bool
@@ -193,8 +193,8 @@ floor_disk_start(struct floor_disk *d, const char *dir, uint64_t *syncs)
 	struct rk_error ignored;
 	pthread_t thread;
 
-	pthread_mutex_init(&d->lock, NULL);
-	pthread_cond_init(&d->work, NULL);
+	pthread_mutex_init(&d->lock, nullptr);
+	pthread_cond_init(&d->work, nullptr);
 	d->done = eventfd(0, EFD_NONBLOCK);
 	return d->done >= 0 && floor_log_open(&d->log, dir, syncs) &&
 	       thread_start(&thread, write_all, d, &ignored) == RK_OK;
@@ -268,7 +268,7 @@ watch(struct leader *l, int fd, void *who, bool out)
 static int
 floor_accept(int listener)
 {
-	int fd = accept4(listener, NULL, NULL, SOCK_NONBLOCK), on = 1;
+	int fd = accept4(listener, nullptr, nullptr, SOCK_NONBLOCK), on = 1;
 
 	if (fd >= 0)
 		setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
@@ -332,13 +332,13 @@ take_record(struct leader *l, struct peer *c)
 	struct floor_frame frame;
 	size_t all;
 
-	if (head_end == NULL)
+	if (head_end == nullptr)
 		return false;
 	head_end += 4;
 	field = memmem(start, (size_t)(head_end - start), length,
 		       strlen(length));
-	assert(field != NULL); /* All requests come from load.c. */
-	frame.len = strtoull(field + strlen(length), NULL, 10);
+	assert(field != nullptr); /* All requests come from load.c. */
+	frame.len = strtoull(field + strlen(length), nullptr, 10);
 	all = (size_t)(head_end - start) + (size_t)frame.len;
 	if (c->in.len < all)
 		return false;
@@ -505,7 +505,7 @@ make_reply(struct replier *r, size_t len)
 {
 	static const char head[] =
 		"HTTP/1.1 200 OK\r\nContent-Length: %12zu\r\n\r\n";
-	const size_t head_len = (size_t)snprintf(NULL, 0, head, (size_t)0);
+	const size_t head_len = (size_t)snprintf(nullptr, 0, head, (size_t)0);
 
 	r->len = len > head_len ? len : head_len;
 	free(r->reply);
@@ -547,7 +547,7 @@ read_request(struct replier *r, struct reader *c, size_t reply_bytes)
 		free(c);
 		return;
 	}
-	if (r->reply == NULL || r->len != reply_bytes)
+	if (r->reply == nullptr || r->len != reply_bytes)
 		make_reply(r, reply_bytes);
 	c->left = r->len;
 	send_rest(r, c);
@@ -576,12 +576,12 @@ floor_answer(const uint64_t *reply_bytes, int clients)
 	struct reader *c;
 	int count, i;
 
-	watch_reader(&r, EPOLL_CTL_ADD, clients, NULL, EPOLLIN);
+	watch_reader(&r, EPOLL_CTL_ADD, clients, nullptr, EPOLLIN);
 	for (;;) {
 		count = epoll_wait(r.epoll, events, EVENTS, -1);
 		for (i = 0; i < count; i++) {
 			c = events[i].data.ptr;
-			if (c == NULL)
+			if (c == nullptr)
 				accept_readers(&r);
 			else if (c->left > 0)
 				send_rest(&r, c);
@@ -625,12 +625,12 @@ whole_frames(const struct floor_bytes *b, uint64_t *last)
 	return at;
 }
 
-_Noreturn static void
+[[noreturn]] static void
 follow(const char *dir, uint64_t *syncs, const struct sockaddr_in *leader)
 {
 	int fd = socket(AF_INET, SOCK_STREAM, 0), on = 1;
 	struct pollfd ready = {fd, POLLIN, 0};
-	struct floor_bytes in = {.data = NULL};
+	struct floor_bytes in = {};
 	struct floor_log log;
 	uint64_t last = 0;
 	ssize_t n;
@@ -682,7 +682,7 @@ new_floor(int *clients)
 	struct floor *f = load_alloc(1, sizeof *f);
 	struct sockaddr_in at;
 
-	f->shared = mmap(NULL, sizeof *f->shared, PROT_READ | PROT_WRITE,
+	f->shared = mmap(nullptr, sizeof *f->shared, PROT_READ | PROT_WRITE,
 			 MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	if (f->shared == MAP_FAILED)
 		abort();
@@ -715,8 +715,8 @@ floor_open(const char *dir, struct floor **floor, struct rk_error *err)
 	int clients, peers, probe = limits_tmpfile(dir);
 
 	if (probe < 0)
-		return cmd_error(err, RK_FAILED, NULL, "--floor: %s: %s", dir,
-				 strerror(errno));
+		return cmd_error(err, RK_FAILED, nullptr, "--floor: %s: %s",
+				 dir, strerror(errno));
 	close(probe);
 	*floor = f = new_floor(&clients);
 	peers = floor_listen(0, &peers_at);
@@ -779,11 +779,11 @@ floor_close(struct floor *f)
 {
 	size_t i;
 
-	for (i = 0; f != NULL && i < f->count; i++) {
+	for (i = 0; f != nullptr && i < f->count; i++) {
 		kill(f->processes[i], SIGKILL);
-		waitpid(f->processes[i], NULL, 0);
+		waitpid(f->processes[i], nullptr, 0);
 	}
-	if (f != NULL)
+	if (f != nullptr)
 		munmap(f->shared, sizeof *f->shared);
 	free(f);
 }

@@ -75,10 +75,10 @@ transfer(int fd, char *data, size_t len, bool out)
 
 /* Run the other end of the round trip. It is a process, because a member's
  * answer also includes the time to wake a process. */
-_Noreturn static void
+[[noreturn]] static void
 echo(struct limits_probe *p, int listener)
 {
-	int fd = accept(listener, NULL, NULL), on = 1;
+	int fd = accept(listener, nullptr, nullptr), on = 1;
 	char byte = 'x';
 
 	close(listener);
@@ -121,11 +121,11 @@ limits_open(const char *dir, size_t size_bytes, struct limits_probe **probe,
 	p->growing = limits_tmpfile(dir);
 	p->written = limits_tmpfile(dir);
 	if (p->growing < 0 || p->written < 0 || !write_through(p, p->written))
-		return cmd_error(err, RK_FAILED, NULL, "--floor: %s: %s", dir,
-				 strerror(errno));
+		return cmd_error(err, RK_FAILED, nullptr, "--floor: %s: %s",
+				 dir, strerror(errno));
 	if (!open_echo(p))
-		return cmd_error(err, RK_FAILED, NULL, "--floor: loopback: %s",
-				 strerror(errno));
+		return cmd_error(err, RK_FAILED, nullptr,
+				 "--floor: loopback: %s", strerror(errno));
 	*probe = p;
 	return RK_OK;
 }
@@ -133,11 +133,11 @@ limits_open(const char *dir, size_t size_bytes, struct limits_probe **probe,
 void
 limits_close(struct limits_probe *p)
 {
-	if (p == NULL)
+	if (p == nullptr)
 		return;
 	close(p->peer);
 	kill(p->echo, SIGKILL);
-	waitpid(p->echo, NULL, 0);
+	waitpid(p->echo, nullptr, 0);
 	close(p->growing);
 	close(p->written);
 	free(p->data);

@@ -128,8 +128,8 @@ make_head(const struct load *l, const char *host, const char *query,
 		"%*s%s HTTP/1.1\r\nHost: %s\r\nRaft-Cluster: %s\r\n"
 		"%s%s%s%s\r\n",
 		buffer, "", query, host, l->settings.cluster, headers,
-		token != NULL ? "Authorization: Bearer " : "",
-		token != NULL ? token : "", token != NULL ? "\r\n" : "");
+		token != nullptr ? "Authorization: Bearer " : "",
+		token != nullptr ? token : "", token != nullptr ? "\r\n" : "");
 
 	if (len < 0)
 		abort();
@@ -158,7 +158,7 @@ resolve_path(const char *url, struct target *t, struct rk_error *err)
 	const char *path = url + strlen(URL_OF_PATH);
 
 	if (strlen(path) >= sizeof address.sun_path)
-		return cmd_error(err, RK_USAGE, NULL, "%s: too long", url);
+		return cmd_error(err, RK_USAGE, nullptr, "%s: too long", url);
 	memcpy(address.sun_path, path, strlen(path));
 	t->address_len = sizeof address;
 	memcpy(&t->address, &address, sizeof address);
@@ -174,8 +174,8 @@ resolve_host(const char *url, const char *name, struct target *t,
 	struct addrinfo *found;
 	int failed;
 
-	if (colon == NULL)
-		return cmd_error(err, RK_USAGE, NULL, "%s: no address", url);
+	if (colon == nullptr)
+		return cmd_error(err, RK_USAGE, nullptr, "%s: no address", url);
 	snprintf(t->host, sizeof t->host, "%.*s", (int)(colon - name), name);
 	if (t->host[0] == '[') { /* An IPv6 address in a URL. */
 		memmove(t->host, t->host + 1, strlen(t->host));
@@ -183,7 +183,7 @@ resolve_host(const char *url, const char *name, struct target *t,
 	}
 	failed = getaddrinfo(t->host, colon + 1, &hints, &found);
 	if (failed != 0)
-		return cmd_error(err, RK_UNREACHABLE, NULL, "%s: %s", url,
+		return cmd_error(err, RK_UNREACHABLE, nullptr, "%s: %s", url,
 				 gai_strerror(failed));
 	t->address_len = found->ai_addrlen;
 	memcpy(&t->address, found->ai_addr, found->ai_addrlen);
@@ -196,14 +196,14 @@ load_target(struct load *l, rk_id id, const char *url, struct rk_error *err)
 {
 	const bool is_path =
 		strncmp(url, URL_OF_PATH, strlen(URL_OF_PATH)) == 0;
-	const char *scheme_end = is_path ? NULL : strstr(url, "://");
-	const char *name = scheme_end != NULL ? scheme_end + 3 : url;
+	const char *scheme_end = is_path ? nullptr : strstr(url, "://");
+	const char *name = scheme_end != nullptr ? scheme_end + 3 : url;
 	struct target *t = &l->targets[l->target_count];
 	enum rk_code rc;
 	size_t i;
 
 	if (l->target_count == LOAD_TARGETS)
-		return cmd_error(err, RK_USAGE, NULL, "%s: no address", url);
+		return cmd_error(err, RK_USAGE, nullptr, "%s: no address", url);
 	t->id = id;
 	snprintf(t->name, sizeof t->name, "%s", name);
 	rc = is_path ? resolve_path(url, t, err)
@@ -255,7 +255,7 @@ load_tick(struct load *l, uint64_t now_ns)
 	uint64_t timeout_ns = l->settings.timeout_ms * 1000000;
 	struct link *k = l->links;
 
-	if (l->settings.each_tick != NULL)
+	if (l->settings.each_tick != nullptr)
 		l->settings.each_tick(l->settings.user);
 	for (; k < l->links + l->settings.clients; k++) {
 		if (k->state == LINK_DOWN && k->resume_ns <= now_ns) {
@@ -277,7 +277,7 @@ follow_begin(struct load *l)
 	struct load *r = l->beside;
 	uint64_t now_ns = histogram_now_ns(), end_ns = now_ns + READERS_WAIT_NS;
 
-	if (r == NULL || r->settings.what != LOAD_FOLLOW)
+	if (r == nullptr || r->settings.what != LOAD_FOLLOW)
 		return;
 	r->settings.first = r->settings.acks->last + 1;
 	while (!all_read(r) && now_ns < end_ns) {
@@ -344,7 +344,7 @@ load_follow_read(struct load *l, struct link *k, struct slice piece,
 						(*data < '0' || *data > '9'))) {
 			newline = memchr(data, '\n', (size_t)(end - data));
 			k->line_len = SIZE_MAX;
-			if (newline == NULL)
+			if (newline == nullptr)
 				break;
 			data = newline;
 		}
@@ -378,7 +378,7 @@ load_alloc(size_t count, size_t size)
 {
 	void *p = calloc(count, size);
 
-	if (p == NULL)
+	if (p == nullptr)
 		abort();
 	return p;
 }
@@ -413,7 +413,7 @@ load_close(struct load *l)
 {
 	size_t i;
 
-	if (l == NULL)
+	if (l == nullptr)
 		return;
 	for (i = 0; i < l->settings.clients; i++) {
 		load_session_free(l->links[i].session);
@@ -461,14 +461,14 @@ load_wait(struct load *l, uint64_t until_ns)
 	int count, i;
 
 	count = (int)syscall(SYS_epoll_pwait2, l->epoll, events, EVENTS, wait,
-			     NULL, 0);
+			     nullptr, 0);
 	/* It needs Linux 5.11, and some containers forbid it. */
 	if (count < 0 && errno != EINTR)
 		count = epoll_wait(l->epoll, events, EVENTS,
 				   (int)((wait_ns + 999999) / 1000000));
 	for (i = 0; i < count; i++) {
 		l->event_count++;
-		if (events[i].data.ptr == NULL)
+		if (events[i].data.ptr == nullptr)
 			running = false;
 		else if (events[i].data.ptr == l->beside)
 			load_wait(l->beside, 0);
@@ -524,7 +524,7 @@ start_due(struct load *l, struct phase *s)
 	uint64_t now_ns = histogram_now_ns();
 	uint64_t next_ns;
 
-	if (load_tls_denial(l->settings.tls) != NULL)
+	if (load_tls_denial(l->settings.tls) != nullptr)
 		s->left = 0;
 	if (s->step_ns == 0 && now_ns >= s->end_ns)
 		return now_ns;
@@ -561,7 +561,7 @@ drain(struct load *l, const struct load *of)
 
 	while (running && of->busy > 0) {
 		load_tick(l, histogram_now_ns());
-		if (l->beside != NULL)
+		if (l->beside != nullptr)
 			load_tick(l->beside, histogram_now_ns());
 		running = load_wait(l, histogram_now_ns() + TICK_NS);
 	}
@@ -579,12 +579,12 @@ run_phase(struct load *l, struct phase *s)
 	while (running && now_ns < s->end_ns && (s->left > 0 || l->busy > 0)) {
 		if (now_ns >= s->tick_ns) {
 			load_tick(l, now_ns);
-			if (l->beside != NULL)
+			if (l->beside != nullptr)
 				load_tick(l->beside, now_ns);
 			s->tick_ns = now_ns + TICK_NS;
 		}
 		next_ns = start_due(l, s);
-		if (l->beside != NULL)
+		if (l->beside != nullptr)
 			start_due(l->beside, &other);
 		running = load_wait(l, next_ns);
 		now_ns = histogram_now_ns();
@@ -603,7 +603,7 @@ load_run(struct load *l, uint64_t for_ns, uint64_t most, int stop_fd)
 	bool running;
 
 	epoll_ctl(l->epoll, EPOLL_CTL_ADD, stop_fd, &stop);
-	if (l->beside != NULL)
+	if (l->beside != nullptr)
 		connect_all(l->beside);
 	connect_all(l);
 	follow_begin(l);
@@ -623,13 +623,13 @@ load_run(struct load *l, uint64_t for_ns, uint64_t most, int stop_fd)
 				1);
 	running = running && drain(l, l);
 	l->result.elapsed_ns += histogram_now_ns() - start_ns;
-	if (l->beside != NULL) {
+	if (l->beside != nullptr) {
 		follow_end(l);
 		if (running)
 			drain(l, l->beside);
 		l->beside->result.elapsed_ns += histogram_now_ns() - start_ns;
 	}
-	epoll_ctl(l->epoll, EPOLL_CTL_DEL, stop_fd, NULL);
+	epoll_ctl(l->epoll, EPOLL_CTL_DEL, stop_fd, nullptr);
 }
 
 const struct load_result *

@@ -35,11 +35,11 @@ struct target {
 	struct head probe; /* See LINK_PROBING. */
 };
 
-/* The token to send; NULL: none. */
+/* The token to send; null: none. */
 const char *load_tls_token(const struct load_tls *t);
 
 /* TLS on the connected socket `fd`, which stays the caller's.
- * load_session_free() also accepts NULL. */
+ * load_session_free() also accepts null. */
 struct session;
 struct session *load_session_new(struct load_tls *tls,
 				 const struct target *target, int fd);
@@ -79,7 +79,7 @@ enum link_state {
 
 struct link {
 	int fd;                  /* -1: not connected. */
-	struct session *session; /* NULL: clear text. */
+	struct session *session; /* Null: clear text. */
 	enum link_state state;
 	size_t target;
 	/* The next reply may name another member as the leader. */
@@ -118,7 +118,7 @@ struct load {
 	struct link **idle;
 	size_t idle_count;
 	struct load_result result;
-	struct load *beside; /* Runs whenever this one does; or NULL. */
+	struct load *beside; /* Runs whenever this one does; or null. */
 };
 
 /* The number in the path of the next request: of a key, or an index. */

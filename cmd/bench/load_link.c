@@ -22,7 +22,7 @@ static bool
 can_drop(const struct load *l, const struct link *k)
 {
 	return k->reply.stage == HTTP_BODY && k->body_len == LINK_BODY_BYTES &&
-	       k->session == NULL &&
+	       k->session == nullptr &&
 	       l->targets[k->target].address.ss_family != AF_UNIX;
 }
 
@@ -34,12 +34,13 @@ link_receive(const struct load *l, struct link *k)
 	const uint64_t left = k->reply.left;
 
 	if (can_drop(l, k))
-		return recv(k->fd, NULL,
+		return recv(k->fd, nullptr,
 			    (size_t)(left < INT_MAX ? left : INT_MAX),
 			    MSG_TRUNC);
-	return k->session != NULL ? load_session_receive(
-					    k->session, k->in + k->in_len, room)
-				  : recv(k->fd, k->in + k->in_len, room, 0);
+	return k->session != nullptr
+		       ? load_session_receive(k->session, k->in + k->in_len,
+					      room)
+		       : recv(k->fd, k->in + k->in_len, room, 0);
 }
 
 static bool
@@ -87,7 +88,7 @@ link_count_refusal(struct load *l, const struct link *k)
 	const char *slug = strstr(k->body, type);
 	char class[48];
 
-	if (slug != NULL) {
+	if (slug != nullptr) {
 		slug += strlen(type);
 		snprintf(class, sizeof class, "%.*s",
 			 (int)strspn(slug, "abcdefghijklmnopqrstuvwxyz-"),
@@ -124,7 +125,7 @@ link_close(struct load *l, struct link *k)
 			l->idle[i--] = l->idle[--l->idle_count];
 	}
 	load_session_free(k->session);
-	k->session = NULL;
+	k->session = nullptr;
 	if (k->fd >= 0)
 		close(k->fd);
 	l->busy -= k->state == LINK_BUSY;
@@ -211,7 +212,7 @@ send_more(struct load *l, struct link *k)
 		n = k->sent < head_len ? 0 : k->sent - head_len;
 		part[message.msg_iovlen++] =
 			(struct iovec){l->body + n, body_len - n};
-		sent = k->session != NULL
+		sent = k->session != nullptr
 			       ? load_session_send(k->session, &message)
 			       : sendmsg(k->fd, &message, MSG_NOSIGNAL);
 		if (sent < 0 && errno == EAGAIN)
@@ -275,7 +276,7 @@ connected(struct load *l, struct link *k)
 		link_fail(l, k, strerror(error));
 		return;
 	}
-	if (l->settings.tls != NULL && t->address.ss_family != AF_UNIX) {
+	if (l->settings.tls != nullptr && t->address.ss_family != AF_UNIX) {
 		k->session = load_session_new(l->settings.tls, t, k->fd);
 		k->state = LINK_HANDSHAKING;
 		k->began_ns = histogram_now_ns();
@@ -302,7 +303,7 @@ static bool
 follow_leader(struct load *l, struct link *k)
 {
 	const char *value = http_reply_header(&k->reply, "Raft-Leader");
-	rk_id leader = value != NULL ? strtoull(value, NULL, 10) : 0;
+	rk_id leader = value != nullptr ? strtoull(value, nullptr, 10) : 0;
 	size_t i;
 
 	if (leader == 0)
@@ -331,10 +332,10 @@ finish(struct load *l, struct link *k)
 	}
 	l->busy--;
 	k->state = LINK_IDLE;
-	if (done && l->settings.acks != NULL)
+	if (done && l->settings.acks != nullptr)
 		/* The body is the index and a newline. */
-		load_follow_ack(l->settings.acks, strtoull(k->body, NULL, 10),
-				now_ns);
+		load_follow_ack(l->settings.acks,
+				strtoull(k->body, nullptr, 10), now_ns);
 	if (done) {
 		histogram_add(&l->result.latency, now_ns - k->due_ns);
 		l->result.requests++;
@@ -396,6 +397,6 @@ link_step(struct load *l, struct link *k, uint32_t events)
 		send_more(l, k);
 	if (k->fd >= 0 && (events & ~(uint32_t)EPOLLOUT) != 0)
 		receive(l, k);
-	while (k->session != NULL && load_session_has_more(k->session))
+	while (k->session != nullptr && load_session_has_more(k->session))
 		receive(l, k);
 }

@@ -55,7 +55,7 @@ struct session {
 static bool
 is_given(const char *text)
 {
-	return text != NULL && text[0] != '\0';
+	return text != nullptr && text[0] != '\0';
 }
 
 /* `given`, or else the file `name` in `dir`; empty if there is neither. */
@@ -66,7 +66,7 @@ choose(const char *dir, const char *name, const char *given,
 	if (!is_given(given) && is_given(dir))
 		snprintf(path, PATH_MAX, "%s/%s", dir, name);
 	else
-		snprintf(path, PATH_MAX, "%s", given != NULL ? given : "");
+		snprintf(path, PATH_MAX, "%s", given != nullptr ? given : "");
 }
 
 /* Trust the cluster's authority, and none of the system's. */
@@ -79,9 +79,9 @@ read_authority(struct load_tls *t, const struct rk_tls *files,
 	choose(files->dir, "ca.pem", files->cacert, path);
 	if (gnutls_certificate_set_x509_trust_file(t->credentials, path,
 						   GNUTLS_X509_FMT_PEM) <= 0)
-		return cmd_error(err, RK_USAGE, NULL,
+		return cmd_error(err, RK_USAGE, nullptr,
 				 "%s: no certificate of a CA", path);
-	choose(files->dir, "revoked.pem", NULL, path);
+	choose(files->dir, "revoked.pem", nullptr, path);
 	/* A list that cannot be read may revoke a certificate. */
 	if (!path_exists(path) && errno == ENOENT)
 		return RK_OK;
@@ -89,7 +89,7 @@ read_authority(struct load_tls *t, const struct rk_tls *files,
 				     GNUTLS_CERTIFICATE_VERIFY_CRLS);
 	if (gnutls_certificate_set_x509_crl_file(t->credentials, path,
 						 GNUTLS_X509_FMT_PEM) <= 0)
-		return cmd_error(err, RK_USAGE, NULL,
+		return cmd_error(err, RK_USAGE, nullptr,
 				 "%s: no list of this authority", path);
 	return RK_OK;
 }
@@ -109,8 +109,8 @@ read_own(struct load_tls *t, const struct rk_tls *files, struct rk_error *err)
 	rc = gnutls_certificate_set_x509_key_file(t->credentials, cert, key,
 						  GNUTLS_X509_FMT_PEM);
 	if (rc < 0)
-		return cmd_error(err, RK_USAGE, NULL, "%s, %s: %s", cert, key,
-				 gnutls_strerror(rc));
+		return cmd_error(err, RK_USAGE, nullptr, "%s, %s: %s", cert,
+				 key, gnutls_strerror(rc));
 	return RK_OK;
 }
 
@@ -121,13 +121,13 @@ load_tls_open(const struct rk_tls *files, struct load_tls **tls,
 	enum rk_code rc = RK_OK;
 	struct load_tls *t;
 
-	*tls = NULL;
+	*tls = nullptr;
 	if (!cmd_is_encrypted(files))
 		return RK_OK;
 	t = load_alloc(1, sizeof *t);
 	if (gnutls_certificate_allocate_credentials(&t->credentials) < 0 ||
-	    gnutls_priority_init(&t->priority, PRIORITY, NULL) < 0)
-		rc = cmd_error(err, RK_FAILED, NULL, "initialise GnuTLS");
+	    gnutls_priority_init(&t->priority, PRIORITY, nullptr) < 0)
+		rc = cmd_error(err, RK_FAILED, nullptr, "initialise GnuTLS");
 	if (!rc)
 		rc = read_authority(t, files, err);
 	if (!rc)
@@ -144,11 +144,11 @@ load_tls_open(const struct rk_tls *files, struct load_tls **tls,
 void
 load_tls_close(struct load_tls *t)
 {
-	if (t == NULL)
+	if (t == nullptr)
 		return;
-	if (t->credentials != NULL)
+	if (t->credentials != nullptr)
 		gnutls_certificate_free_credentials(t->credentials);
-	if (t->priority != NULL)
+	if (t->priority != nullptr)
 		gnutls_priority_deinit(t->priority);
 	free(t);
 }
@@ -156,13 +156,13 @@ load_tls_close(struct load_tls *t)
 const char *
 load_tls_token(const struct load_tls *t)
 {
-	return t != NULL && t->token[0] != '\0' ? t->token : NULL;
+	return t != nullptr && t->token[0] != '\0' ? t->token : nullptr;
 }
 
 const struct rk_error *
 load_tls_denial(const struct load_tls *t)
 {
-	return t != NULL && t->denial.code ? &t->denial : NULL;
+	return t != nullptr && t->denial.code ? &t->denial : nullptr;
 }
 
 /* ---- A connection ---- */
@@ -195,7 +195,7 @@ push(gnutls_transport_ptr_t session, const void *data, size_t len)
 	if (s->out_to + len > s->out_size) {
 		s->out_size = 2 * (s->out_to + len);
 		s->out = realloc(s->out, s->out_size);
-		if (s->out == NULL)
+		if (s->out == nullptr)
 			abort();
 	}
 	memcpy(s->out + s->out_to, data, len);
@@ -225,7 +225,7 @@ is_address(const char *host)
 {
 	struct in_addr ignored;
 
-	return strchr(host, ':') != NULL ||
+	return strchr(host, ':') != nullptr ||
 	       inet_pton(AF_INET, host, &ignored) == 1;
 }
 
@@ -248,7 +248,7 @@ load_session_new(struct load_tls *tls, const struct target *target, int fd)
 	/* Not zeroed, so that only the part in use takes memory. */
 	s->in = malloc(RECEIVE_BYTES);
 	/* These fail only if there is no memory. */
-	if (s->in == NULL ||
+	if (s->in == nullptr ||
 	    gnutls_init(&s->gnutls, GNUTLS_CLIENT | GNUTLS_NONBLOCK |
 					    GNUTLS_FORCE_CLIENT_CERT) < 0 ||
 	    gnutls_priority_set(s->gnutls, tls->priority) < 0 ||
@@ -273,7 +273,7 @@ load_session_new(struct load_tls *tls, const struct target *target, int fd)
 void
 load_session_free(struct session *s)
 {
-	if (s == NULL)
+	if (s == nullptr)
 		return;
 	gnutls_deinit(s->gnutls);
 	free(s->in);
@@ -311,11 +311,12 @@ deny(struct session *s, int rc)
 		what = "its certificate";
 		why = fault(gnutls_session_get_verify_cert_status(s->gnutls));
 	} else if (rc == GNUTLS_E_FATAL_ALERT_RECEIVED &&
-		   gnutls_alert_get_name(gnutls_alert_get(s->gnutls)) != NULL) {
+		   gnutls_alert_get_name(gnutls_alert_get(s->gnutls)) !=
+			   nullptr) {
 		why = gnutls_alert_get_name(gnutls_alert_get(s->gnutls));
 	}
-	if (load_tls_denial(s->tls) == NULL)
-		cmd_error(&s->tls->denial, RK_DENIED, NULL, "%s: %s %s",
+	if (load_tls_denial(s->tls) == nullptr)
+		cmd_error(&s->tls->denial, RK_DENIED, nullptr, "%s: %s %s",
 			  s->target->name, what, why);
 	gnutls_alert_send_appropriate(s->gnutls, rc);
 	(void)flush(s);

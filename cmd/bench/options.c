@@ -191,7 +191,7 @@ options_check_holds(const struct bench *b, struct rk_error *err)
 	for (; c < b->check.conditions + b->check.count; c++) {
 		value = measured(b, (enum figure)c->figure);
 		if (!holds(value, (enum comparison)c->comparison, c->value))
-			return cmd_error(err, RK_FAILED, NULL,
+			return cmd_error(err, RK_FAILED, nullptr,
 					 "--assert: not %s: it is %g%s",
 					 c->text, value,
 					 c->figure >= FIGURE_P50 ? " ms" : "");
@@ -229,13 +229,13 @@ static const struct cmd_option options[] = {
 	{'r', "rate", "N",
 	 "at most N entries per second; latency counts from when each was due"},
 	{OPTION_BATCH, "batch", "N", "entries per request (1)"},
-	{OPTION_KEYS, "keys", NULL, "write each entry to a different key"},
+	{OPTION_KEYS, "keys", nullptr, "write each entry to a different key"},
 	{OPTION_READ, "read", "[entry|range|newest]",
 	 "read instead: a random entry, a range of 100 or --batch entries, or "
 	 "the newest entry"},
 	{OPTION_LEVEL, "level", "linearizable|leader|stale",
 	 "consistency of reads (linearizable)"},
-	{OPTION_ANY, "any", NULL,
+	{OPTION_ANY, "any", nullptr,
 	 "send to the members of -e, not to the leader"},
 	{OPTION_BESIDE, "beside", "N",
 	 "N more clients append during the reads"},
@@ -250,8 +250,8 @@ static const struct cmd_option options[] = {
 	{OPTION_CHECK, "check", "EXPR", ""},
 	{'t', "request-timeout", "DUR",
 	 "time limit for each request; 0: none (10s)"},
-	{0, "json", NULL, "print one JSON object"},
-	{0, NULL, NULL, NULL},
+	{0, "json", nullptr, "print one JSON object"},
+	{0, nullptr, nullptr, nullptr},
 };
 
 static const struct cmd_spec spec = {
@@ -282,9 +282,9 @@ default_floor_dir(void)
 {
 	const char *dir = getenv("RAFT_CLUSTER_DIR");
 
-	if (dir == NULL || faccessat(AT_FDCWD, dir, W_OK, AT_EACCESS) < 0)
+	if (dir == nullptr || faccessat(AT_FDCWD, dir, W_OK, AT_EACCESS) < 0)
 		dir = getenv("TMPDIR");
-	return dir != NULL ? dir : "/var/tmp";
+	return dir != nullptr ? dir : "/var/tmp";
 }
 
 /* Refuse conflicting options, and fill in the defaults. */
@@ -295,13 +295,13 @@ check_options(struct bench *b, uint64_t count)
 
 	const bool reads = s->what != LOAD_APPEND;
 
-	if (!reads && (s->level != NULL || b->writers > 0))
+	if (!reads && (s->level != nullptr || b->writers > 0))
 		cmd_usage(&b->cmd, "%s is for --read",
 			  b->writers > 0 ? "--beside" : "--level");
 	if (reads && (s->has_keys || b->watchers > 0))
 		cmd_usage(&b->cmd, "%s is not for --read",
 			  s->has_keys ? "--keys" : "--follow");
-	if (b->floor_dir != NULL && b->watchers + b->writers > 0)
+	if (b->floor_dir != nullptr && b->watchers + b->writers > 0)
 		cmd_usage(&b->cmd, "--floor cannot be used with --%s",
 			  b->writers > 0 ? "beside" : "follow");
 	if (s->batch > 1 && (s->has_keys || b->watchers > 0 ||
@@ -310,11 +310,11 @@ check_options(struct bench *b, uint64_t count)
 				   "--follow, or reads of single entries");
 	if (b->duration_ms == 0)
 		cmd_usage(&b->cmd, "--duration: 0 is too short");
-	if (b->floor_dir == NULL && check_wants_floor(&b->check))
+	if (b->floor_dir == nullptr && check_wants_floor(&b->check))
 		cmd_usage(&b->cmd, "--assert: ratio needs --floor");
 	if (s->batch == 0)
 		s->batch = s->what == LOAD_RANGE ? RANGE : 1;
-	if (s->level == NULL)
+	if (s->level == nullptr)
 		s->level = "linearizable";
 	b->requests = (count + s->batch - 1) / s->batch;
 	if (b->watchers > 0)
@@ -333,21 +333,21 @@ is_under_raft_cluster(void)
 	const char *const dir = getenv("RAFT_CLUSTER_DIR");
 	const char *const endpoints = getenv("RAFT_ENDPOINTS");
 	const char *const scheme =
-		endpoints != NULL ? strstr(endpoints, "://") : NULL;
+		endpoints != nullptr ? strstr(endpoints, "://") : nullptr;
 	char path[PATH_MAX], line[CMD_URL_BYTES], members[4096] = "";
 	FILE *file;
 
-	if (dir == NULL || scheme == NULL)
+	if (dir == nullptr || scheme == nullptr)
 		return false;
 	snprintf(path, sizeof path, "%s/members", dir);
 	snprintf(line, sizeof line, "%.*s\n", (int)strcspn(scheme, ","),
 		 scheme);
 	file = fopen(path, "re");
-	if (file == NULL)
+	if (file == nullptr)
 		return false;
 	(void)!fread(members, 1, sizeof members - 1, file);
 	fclose(file);
-	return strstr(members, line) != NULL;
+	return strstr(members, line) != nullptr;
 }
 
 void
@@ -389,7 +389,7 @@ options_of_bench(struct bench *b, int argc, char **argv)
 		case OPTION_READ:
 			/* The words are in the order of the enumeration. */
 			b->settings.what = LOAD_ENTRY;
-			if (optarg != NULL)
+			if (optarg != nullptr)
 				b->settings.what += (enum load_what)cmd_choice(
 					&b->cmd, "--read", optarg);
 			break;
@@ -409,26 +409,26 @@ options_of_bench(struct bench *b, int argc, char **argv)
 							optarg, 1, CLIENTS_MAX);
 			break;
 		case OPTION_FLOOR:
-			b->floor_dir =
-				optarg != NULL ? optarg : default_floor_dir();
+			b->floor_dir = optarg != nullptr ? optarg
+							 : default_floor_dir();
 			break;
 		case OPTION_CHECK:
 			check_parse(b, optarg);
 			break;
 		}
 	}
-	if (argv[optind] != NULL)
+	if (argv[optind] != nullptr)
 		cmd_usage(&b->cmd, "unexpected argument '%s'", argv[optind]);
 	/* Under a size limit, its entries would push out the real ones. */
 	if ((b->settings.what == LOAD_APPEND || b->writers > 0) &&
-	    b->cmd.client.endpoints == NULL && !is_under_raft_cluster())
+	    b->cmd.client.endpoints == nullptr && !is_under_raft_cluster())
 		cmd_usage(
 			&b->cmd,
 			"the entries would stay in this host's cluster; use "
 			"a temporary one, with raft-cluster run -- raft-bench, "
 			"or name the cluster with -e");
 	cmd_configure(&b->cmd);
-	b->is_local = b->cmd.client.endpoints != NULL &&
+	b->is_local = b->cmd.client.endpoints != nullptr &&
 		      !cmd_is_encrypted(&b->cmd.tls) &&
 		      strncmp(b->cmd.client.endpoints, "unix:", 5) == 0;
 	check_options(b, count);

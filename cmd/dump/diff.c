@@ -76,7 +76,7 @@ diff_sources(struct dump *dump, const char *a, const char *b,
 		return RK_OK;
 	}
 	/* Two rows or JSON lines, whatever other form was asked for. */
-	dump->cmd.format = NULL;
+	dump->cmd.format = nullptr;
 	dump->cmd.null = dump->raw = dump->rows.has_key_column = false;
 	dump->rows.has_headings = true;
 	rc = print_side(&side_a, a, d.index, err);

@@ -7,7 +7,7 @@
 
 /* Compare two sources: RK_CORRUPT if they differ, and then both entries have
  * been printed. */
-RK_CHECKED enum rk_code diff_sources(struct dump *dump, const char *a,
-				     const char *b, struct rk_error *err);
+[[nodiscard]] enum rk_code diff_sources(struct dump *dump, const char *a,
+					const char *b, struct rk_error *err);
 
 #endif /* DUMP_DIFF_H */

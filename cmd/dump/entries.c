@@ -48,13 +48,13 @@ entries_take(void *user, const struct rk_entry *entry)
 				d->total, "entries");
 	if (d->mode == MODE_STATS) {
 		stats_add(&d->stats, entry);
-	} else if (d->print != NULL) {
+	} else if (d->print != nullptr) {
 		if (!d->print(d->user, entry))
 			return false;
 	} else if (d->cmd.json) {
 		print_json(entry);
-	} else if (d->cmd.format != NULL) {
-		cmd_print_format(stdout, d->cmd.format, entry, NULL);
+	} else if (d->cmd.format != nullptr) {
+		cmd_print_format(stdout, d->cmd.format, entry, nullptr);
 	} else if (d->raw || d->cmd.null) {
 		fwrite(entry->data, 1, entry->len, stdout);
 		if (d->cmd.null || !d->exact)
@@ -78,13 +78,13 @@ entries_is_cluster(const char *source)
 {
 	const char *port;
 
-	if (source == NULL || strstr(source, "://") != NULL)
+	if (source == nullptr || strstr(source, "://") != nullptr)
 		return true;
 	if (path_exists(source))
 		return false;
 	port = strrchr(source, ':');
 	return strncmp(source, "unix:", 5) == 0 ||
-	       (strchr(source, '/') == NULL && port != NULL &&
+	       (strchr(source, '/') == nullptr && port != nullptr &&
 		port[1] != '\0' &&
 		port[1 + strspn(port + 1, "0123456789")] == '\0');
 }
@@ -96,7 +96,7 @@ read_once(struct dump *d, struct older *o, struct rk_error *err)
 
 	if (!d->is_probe && older_begin(o, err))
 		return err->code;
-	if (o->client != NULL)
+	if (o->client != nullptr)
 		rc = rk_client_read_by(o->client, &d->what, &d->keys, d->by,
 				       entries_take, d, err);
 	else if (d->what.follow)
@@ -153,7 +153,7 @@ read_entries(struct dump *d, struct rk_client *client, struct rk_reader *reader,
 	for (;;) {
 		before = o.first;
 		rc = read_once(d, &o, err);
-		if (rc != RK_ABSENT || client == NULL)
+		if (rc != RK_ABSENT || client == nullptr)
 			return rc;
 		if (d->skips ? !skip_gap(d, client, err)
 			     : d->count > 0 || o.first <= before)
@@ -220,7 +220,7 @@ read_files(struct dump *d, const char *path, struct rk_error *err)
 	resume_in_files(d, info.first);
 	if (d->what.follow) {
 		cmd_progress_end(); /* Waiting for entries is not work. */
-		rc = read_entries(d, NULL, r, err);
+		rc = read_entries(d, nullptr, r, err);
 		rk_reader_close(r);
 		return rc;
 	}
@@ -231,8 +231,8 @@ read_files(struct dump *d, const char *path, struct rk_error *err)
 			 path, info.first);
 	d->before = info.first - 1;
 	d->total = info.last - d->before;
-	cmd_progress_look(NULL, NULL);
-	rc = read_entries(d, NULL, r, err);
+	cmd_progress_look(nullptr, nullptr);
+	rc = read_entries(d, nullptr, r, err);
 	rows_flush(&d->rows);
 	if (rc == RK_ABSENT && d->what.from > 0 && !d->single &&
 	    (rk_index)d->what.from < info.first)
@@ -306,7 +306,7 @@ follow_cluster(struct dump *d, struct rk_client *client, struct rk_error *err)
 			return err->code;
 		d->what.from = (int64_t)last + 1;
 	}
-	return read_entries(d, client, NULL, err);
+	return read_entries(d, client, nullptr, err);
 }
 
 /* Advise on forgotten entries. `cut` is as in struct rk_failure. */
@@ -343,14 +343,14 @@ entries_read(struct dump *d, const char *source, struct rk_error *err)
 
 	if (!entries_is_cluster(source))
 		return read_path(d, source, err);
-	if (source != NULL)
+	if (source != nullptr)
 		d->cmd.client.endpoints = source;
 	cmd_configure(&d->cmd);
 	client = cmd_client(&d->cmd);
 	rk_client_set_kept(client, d->kept);
 	cmd_progress(&d->cmd, "reading the log");
 	rc = d->what.follow ? follow_cluster(d, client, err)
-			    : read_entries(d, client, NULL, err);
+			    : read_entries(d, client, nullptr, err);
 	if (rc == RK_ABSENT)
 		advise(d, rk_client_failure(client)->cut, err);
 	if (!rc && !d->what.follow && d->count == 0)
@@ -382,11 +382,11 @@ report_missing(const struct dump *d, const char *source, struct rk_error *err)
 	is_erased = d->what.from == (int64_t)d->what.to &&
 		    entries_read(&probe, source, err) == RK_OK &&
 		    probe.count > 0;
-	if (d->by != NULL && !is_erased)
-		return cmd_error(err, RK_ABSENT, NULL, "no such entry by %s",
+	if (d->by != nullptr && !is_erased)
+		return cmd_error(err, RK_ABSENT, nullptr, "no such entry by %s",
 				 d->by);
 	if (d->keys.latest)
-		return cmd_error(err, RK_ABSENT, NULL,
+		return cmd_error(err, RK_ABSENT, nullptr,
 				 is_erased ? "the data of %s were erased"
 					   : "no such key: %s",
 				 d->keys.key);
@@ -416,7 +416,7 @@ suggest_prefix(const struct dump *d, const char *source)
 			     .is_probe = true};
 	struct rk_error ignored;
 
-	if (key == NULL || strchr(key, '*') != NULL || d->keys.latest ||
+	if (key == nullptr || strchr(key, '*') != nullptr || d->keys.latest ||
 	    d->cmd.quiet || !isatty(STDERR_FILENO))
 		return;
 	snprintf(prefix, sizeof prefix, "%s/*", key);

@@ -28,7 +28,7 @@ struct dump {
 	struct rows rows;
 	int mode;         /* An enum dump_mode; 0: print entries. */
 	const char *head; /* The file of --head. */
-	/* If not NULL, it prints each entry. False: stop reading. */
+	/* If not null, it prints each entry. False: stop reading. */
 	bool (*print)(void *user, const struct rk_entry *entry);
 	void *user;
 	bool raw;
@@ -51,7 +51,7 @@ struct dump {
 	uint64_t total;
 };
 
-/* Whether the source is a cluster: the default one (NULL), a URL, or an address
+/* Whether the source is a cluster: the default one (null), a URL, or an address
  * as for -e. An existing file takes precedence over an address. */
 bool entries_is_cluster(const char *source);
 
@@ -59,11 +59,11 @@ bool entries_is_cluster(const char *source);
 bool entries_take(void *user, const struct rk_entry *entry);
 
 /* Pass the selected entries of `source` to entries_take(). */
-RK_CHECKED enum rk_code entries_read(struct dump *d, const char *source,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code entries_read(struct dump *d, const char *source,
+					struct rk_error *err);
 
 /* The usual mode, and --stats. It fails if a single entry is missing. */
-RK_CHECKED enum rk_code entries_print(struct dump *d, const char *source,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code entries_print(struct dump *d, const char *source,
+					 struct rk_error *err);
 
 #endif /* DUMP_ENTRIES_H */

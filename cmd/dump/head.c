@@ -45,8 +45,8 @@ head_print_newest(struct dump *d, const char *source, struct rk_error *err)
 	d->print = print_head;
 	d->user = &printer;
 	rc = entries_read(d, source, err);
-	d->print = NULL;
-	d->user = NULL;
+	d->print = nullptr;
+	d->user = nullptr;
 	if (rc)
 		return rc;
 	if (d->count == 0)
@@ -90,7 +90,7 @@ print_result(const struct cmd *c, const struct rk_head_check *what,
 		       ",\"erased_since\":%" PRIu64 "}\n",
 		       r->first == 1 ? "true" : "false", r->first, r->last,
 		       r->source_last, r->signer, time,
-		       what->cacert != NULL ? "true" : "false",
+		       what->cacert != nullptr ? "true" : "false",
 		       r->erased_before, r->erased_since);
 		return;
 	}
@@ -100,7 +100,7 @@ print_result(const struct cmd *c, const struct rk_head_check *what,
 	       r->first == 1 ? "the whole history" : "a part of the history",
 	       r->first, r->last);
 	printf("signed by member %" PRIu64 " at %s; %s\n", r->signer, time,
-	       what->cacert != NULL
+	       what->cacert != nullptr
 		       ? "the authority has issued all certificates"
 		       : "certificates not checked without --cacert");
 	printf("erased: %" PRIu64 " before the head, %" PRIu64 " since\n",
@@ -109,15 +109,15 @@ print_result(const struct cmd *c, const struct rk_head_check *what,
 	       r->last + 1, r->source_last);
 }
 
-/* The authority that the options name; NULL: none. Those of the environment and
+/* The authority that the options name; null: none. Those of the environment and
  * of client.conf do not count, as the source may be another cluster's. */
 static const char *
 find_authority(const struct rk_tls *tls, char path[PATH_MAX])
 {
-	if (tls->cacert != NULL && tls->cacert[0] != '\0')
+	if (tls->cacert != nullptr && tls->cacert[0] != '\0')
 		return tls->cacert;
-	if (tls->dir == NULL || tls->dir[0] == '\0')
-		return NULL;
+	if (tls->dir == nullptr || tls->dir[0] == '\0')
+		return nullptr;
 	snprintf(path, PATH_MAX, "%s/ca.pem", tls->dir);
 	return path;
 }

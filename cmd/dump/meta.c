@@ -13,7 +13,7 @@
 static void
 meta_text(struct table *t, const char *name, const char *value)
 {
-	table_text(t, name, NULL, 0, value[0] != '\0' ? value : NULL);
+	table_text(t, name, nullptr, 0, value[0] != '\0' ? value : nullptr);
 	if (!t->is_json && value[0] != '\0')
 		printf("%-12s %s\n", name, value);
 }
@@ -21,7 +21,7 @@ meta_text(struct table *t, const char *name, const char *value)
 static void
 meta_number(struct table *t, const char *name, uint64_t value, bool is_known)
 {
-	table_number(t, name, NULL, 0, value);
+	table_number(t, name, nullptr, 0, value);
 	if (!t->is_json && is_known)
 		printf("%-12s %" PRIu64 "\n", name, value);
 }
@@ -32,7 +32,7 @@ meta_snapshot(struct table *t, const struct rk_snapshot *s)
 	struct table object = {.is_json = true};
 
 	if (s->index == 0) {
-		table_json(t, "snapshot", NULL);
+		table_json(t, "snapshot", nullptr);
 	} else if (t->is_json) {
 		table_json(t, "snapshot", "");
 		meta_text(&object, "id", s->id);
@@ -72,7 +72,7 @@ print_meta(const struct cmd *c, const struct rk_reader_info *info,
 	if (c->json)
 		meta_snapshot(&t, &m->snapshot);
 	table_json(&t, "members", m->members);
-	if (!c->json && m->members != NULL)
+	if (!c->json && m->members != nullptr)
 		meta_text(&t, "members", m->members);
 	table_end_row(&t);
 }

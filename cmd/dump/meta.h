@@ -6,7 +6,7 @@
 #include "shared/cmd.h"
 
 /* Print the metadata of a data directory or a file. */
-RK_CHECKED enum rk_code meta_show(const struct cmd *c, const char *source,
-				  struct rk_error *err);
+[[nodiscard]] enum rk_code meta_show(const struct cmd *c, const char *source,
+				     struct rk_error *err);
 
 #endif /* DUMP_META_H */

@@ -15,7 +15,7 @@ read_log(const struct older *o, struct rk_read what,
 	/* Following the log needs no leader. */
 	what.level = o->what->follow ? RK_STALE : o->what->level;
 	what.follow = false;
-	if (o->client == NULL)
+	if (o->client == nullptr)
 		return rk_reader_read_by(o->reader, &what, keys, by, entry,
 					 user, err);
 	return rk_client_read_by(o->client, &what, keys, by, entry, user, err);
@@ -40,11 +40,10 @@ needs_notice(const struct older *o)
 	if (o->what->from != 0)
 		return false;
 	if (o->what->since_ms != 0)
-		return read_log(o, oldest, &(struct rk_key_read){.key = NULL},
-				NULL, note_time, &oldest_ms,
-				&ignored) != RK_OK ||
+		return read_log(o, oldest, &(struct rk_key_read){}, nullptr,
+				note_time, &oldest_ms, &ignored) != RK_OK ||
 		       oldest_ms >= o->what->since_ms;
-	return o->keys->key != NULL || o->by != NULL ||
+	return o->keys->key != nullptr || o->by != nullptr ||
 	       o->what->until_ms != 0 || o->what->to != 0;
 }
 
@@ -52,7 +51,7 @@ static void
 notice(const struct older *o, bool has_kept)
 {
 	const char *how =
-		o->client != NULL ? "were forgotten" : "are no longer there";
+		o->client != nullptr ? "were forgotten" : "are no longer there";
 
 	if (has_kept)
 		cmd_note(o->cmd,
@@ -62,7 +61,7 @@ notice(const struct older *o, bool has_kept)
 	else
 		cmd_note(o->cmd, "entries before %" PRIu64 " %s%s", o->first,
 			 how,
-			 o->keys->key != NULL
+			 o->keys->key != nullptr
 				 ? "; --latest shows the newest of each key"
 				 : "");
 }
@@ -101,7 +100,7 @@ older_begin(struct older *o, struct rk_error *err)
 
 	if (o->keys->latest || what.from != 0)
 		return RK_OK;
-	if (o->client == NULL) {
+	if (o->client == nullptr) {
 		rk_reader_info(o->reader, &info);
 		o->first = info.first;
 	} else if (rk_client_first(o->client, &what, &o->first, err)) {

@@ -9,7 +9,7 @@
 /* A read from a cluster or from files. */
 struct older {
 	const struct cmd *cmd;
-	struct rk_client *client; /* One of these two is NULL. */
+	struct rk_client *client; /* One of these two is null. */
 	struct rk_reader *reader;
 	const struct rk_read *what;
 	const struct rk_key_read *keys;
@@ -19,7 +19,7 @@ struct older {
 
 /* Find where the log begins, before a read from its start. A read that follows
  * the log has no end, so it gets the notice now. */
-RK_CHECKED enum rk_code older_begin(struct older *o, struct rk_error *err);
+[[nodiscard]] enum rk_code older_begin(struct older *o, struct rk_error *err);
 
 /* The read has got `count` entries, of which `oldest` was the first. Tell the
  * user if forgotten entries might have matched, too. */

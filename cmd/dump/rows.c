@@ -39,9 +39,9 @@ add_to_table(struct table *t, const struct rk_entry *entry, const char *key)
 {
 	/* TYPE is optional only while it says "data" in every row. */
 	static const char *const optional_for_data[] = {
-		"TERM", "SIZE", "AUTHOR", "TYPE", "TIME", NULL};
+		"TERM", "SIZE", "AUTHOR", "TYPE", "TIME", nullptr};
 	static const char *const optional[] = {"TERM", "SIZE", "AUTHOR", "TIME",
-					       NULL};
+					       nullptr};
 	/* Escape only what can fit; a character has up to four bytes. */
 	size_t most = 4 * t->terminal_width;
 	char type[48], time[TIMESTAMP_BYTES], author[RK_AUTHOR_BYTES + 1];
@@ -53,15 +53,15 @@ add_to_table(struct table *t, const struct rk_entry *entry, const char *key)
 	t->enough_width = DATA_WIDTH_ENOUGH;
 	if (strcmp(type, "data") != 0)
 		table_set_optional(t, optional);
-	else if (t->optional == NULL)
+	else if (t->optional == nullptr)
 		table_set_optional(t, optional_for_data);
-	table_number(t, NULL, "INDEX", 1, entry->index);
-	table_number(t, NULL, "TERM", 1, entry->term);
-	table_text(t, NULL, "TYPE", -1, type);
-	table_text(t, NULL, "TIME", -1, time);
-	table_text(t, NULL, "AUTHOR", 0, author);
-	table_number(t, NULL, "SIZE", 1, entry->len);
-	table_text(t, NULL, "KEY", 0, key);
+	table_number(t, nullptr, "INDEX", 1, entry->index);
+	table_number(t, nullptr, "TERM", 1, entry->term);
+	table_text(t, nullptr, "TYPE", -1, type);
+	table_text(t, nullptr, "TIME", -1, time);
+	table_text(t, nullptr, "AUTHOR", 0, author);
+	table_number(t, nullptr, "SIZE", 1, entry->len);
+	table_text(t, nullptr, "KEY", 0, key);
 	table_data(t, "DATA", -1, entry->data,
 		   entry->len < most ? entry->len : most);
 	table_end_row(t);
@@ -156,11 +156,11 @@ static void
 measure(struct rows *r)
 {
 	const struct held_row *row;
-	char *text = NULL;
+	char *text = nullptr;
 	size_t len;
 	FILE *scratch = open_memstream(&text, &len);
 
-	if (scratch == NULL)
+	if (scratch == nullptr)
 		abort();
 	r->type_width = TYPE_WIDTH;
 	r->key_width = KEY_WIDTH;
@@ -191,7 +191,7 @@ print_held(struct rows *r)
 		free((void *)row->entry.data);
 	}
 	free(r->held);
-	r->held = NULL;
+	r->held = nullptr;
 }
 
 static void
@@ -200,9 +200,9 @@ hold(struct rows *r, const struct rk_entry *entry, const char *key)
 	void *data = malloc(entry->len + 1);
 	struct held_row *row;
 
-	if (r->held == NULL)
+	if (r->held == nullptr)
 		r->held = calloc(TABLE_ROWS, sizeof *r->held);
-	if (r->held == NULL || data == NULL)
+	if (r->held == nullptr || data == nullptr)
 		abort();
 	row = &r->held[r->held_count++];
 	row->entry = *entry;
@@ -235,7 +235,7 @@ rows_print(struct rows *r, const struct rk_entry *entry)
 void
 rows_flush(struct rows *r)
 {
-	if (r->held != NULL)
+	if (r->held != nullptr)
 		print_held(r);
 	table_flush(&r->table);
 }

@@ -138,16 +138,16 @@ print_json(const struct stats *s)
 	struct table t = {.is_json = true};
 	enum rk_entry_type type;
 
-	table_number(&t, "entries", NULL, 0, s->entries);
+	table_number(&t, "entries", nullptr, 0, s->entries);
 	for (type = RK_ENTRY_DATA; type <= RK_ENTRY_DELETE; type++)
-		table_number(&t, rk_entry_type_name(type), NULL, 0,
+		table_number(&t, rk_entry_type_name(type), nullptr, 0,
 			     s->types[type]);
-	table_number(&t, "repeats", NULL, 0, s->repeats);
-	table_number(&t, "uncommitted", NULL, 0, s->uncommitted);
-	table_number(&t, "bytes", NULL, 0, s->bytes);
-	table_number(&t, "first", NULL, 0, s->first);
-	table_number(&t, "last", NULL, 0, s->last);
-	table_number(&t, "span_ms", NULL, 0, s->span_ms);
+	table_number(&t, "repeats", nullptr, 0, s->repeats);
+	table_number(&t, "uncommitted", nullptr, 0, s->uncommitted);
+	table_number(&t, "bytes", nullptr, 0, s->bytes);
+	table_number(&t, "first", nullptr, 0, s->first);
+	table_number(&t, "last", nullptr, 0, s->last);
+	table_number(&t, "span_ms", nullptr, 0, s->span_ms);
 	table_json(&t, "spans", "[");
 	print_spans(s, true);
 	putchar(']');

@@ -16,7 +16,7 @@ verify_directory(const struct cmd *c, const char *dir, struct rk_error *err)
 	uint64_t half;
 	enum rk_code rc;
 
-	if (dir == NULL)
+	if (dir == nullptr)
 		cmd_usage(c, "--check needs a data directory");
 	if (stat(dir, &st) == 0 && !S_ISDIR(st.st_mode))
 		return cmd_error(err, RK_FAILED,

@@ -6,7 +6,7 @@
 #include "shared/cmd.h"
 
 /* Verify a data directory and print what was found. */
-RK_CHECKED enum rk_code verify_directory(const struct cmd *c, const char *dir,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code
+verify_directory(const struct cmd *c, const char *dir, struct rk_error *err);
 
 #endif /* DUMP_VERIFY_H */

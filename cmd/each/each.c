@@ -63,8 +63,8 @@ print_json(FILE *to, const struct rk_entry *e)
 static bool
 gives_lines(const struct each *e, const struct rk_worker *worker)
 {
-	return worker != NULL && e->options.batch > 1 && !e->cmd->json &&
-	       e->cmd->format == NULL;
+	return worker != nullptr && e->options.batch > 1 && !e->cmd->json &&
+	       e->cmd->format == nullptr;
 }
 
 /* The length of an entry without its final newline, if it has one. */
@@ -89,10 +89,11 @@ write_input(int fd, const struct each *e, const struct rk_job *job,
 	size_t i;
 	FILE *to;
 
-	if (worker == NULL || (!as_lines && !c->json && c->format == NULL))
+	if (worker == nullptr ||
+	    (!as_lines && !c->json && c->format == nullptr))
 		return cmd_write_all(fd, job->data, job->len) == job->len;
 	to = fdopen(dup(fd), "w");
-	if (to == NULL)
+	if (to == nullptr)
 		return false;
 	for (i = 0; as_lines && i < job->count; i++) {
 		fwrite(job->entries[i].data, 1, line_len(&job->entries[i]), to);
@@ -102,7 +103,7 @@ write_input(int fd, const struct each *e, const struct rk_job *job,
 		if (c->json)
 			print_json(to, &entry);
 		else
-			cmd_print_format(to, c->format, &entry, NULL);
+			cmd_print_format(to, c->format, &entry, nullptr);
 	}
 	is_written = !ferror(to);
 	return fclose(to) == 0 && is_written;
@@ -115,16 +116,16 @@ make_argument(const struct cmd *c, const struct rk_job *job,
 	      struct rk_worker *worker, size_t i, size_t *len)
 {
 	struct rk_entry entry = {.data = job->data, .len = job->len};
-	char *text = NULL;
+	char *text = nullptr;
 	FILE *const to = open_memstream(&text, len);
 
-	if (to == NULL ||
-	    (worker != NULL && !rk_worker_entry(worker, i, &entry)))
+	if (to == nullptr ||
+	    (worker != nullptr && !rk_worker_entry(worker, i, &entry)))
 		abort();
 	if (c->json)
 		print_json(to, &entry);
-	else if (c->format != NULL)
-		cmd_print_format(to, c->format, &entry, NULL);
+	else if (c->format != nullptr)
+		cmd_print_format(to, c->format, &entry, nullptr);
 	else
 		fwrite(entry.data, 1, entry.len, to);
 	if (ferror(to) || fclose(to) != 0)
@@ -137,7 +138,7 @@ make_argument(const struct cmd *c, const struct rk_job *job,
 static size_t
 count_entries(const struct rk_job *job, const struct rk_worker *worker)
 {
-	return worker != NULL ? job->count : 1;
+	return worker != nullptr ? job->count : 1;
 }
 
 static bool
@@ -162,7 +163,7 @@ size_of_words(char *const *word)
 {
 	size_t size = 0;
 
-	for (; *word != NULL; word++)
+	for (; *word != nullptr; word++)
 		size += strlen(*word) + 1 + sizeof *word;
 	return size;
 }
@@ -221,7 +222,7 @@ each_count_fitting(const struct each *e, const struct rk_job *job,
 	if (!gives_lines(e, worker))
 		return count_entries(job, worker);
 	while (i < job->count && memchr(job->entries[i].data, '\n',
-					line_len(&job->entries[i])) == NULL)
+					line_len(&job->entries[i])) == nullptr)
 		i++;
 	*why = "the job has several lines, which a batch would take for "
 	       "several jobs; add -J or --arg, or a --format that separates "
@@ -284,13 +285,13 @@ each_run_alone(const struct each *e, const struct rk_job *job,
 	const char *why;
 
 	cmd_progress_end();
-	if (each_count_fitting(e, job, NULL, &why) == 0) {
+	if (each_count_fitting(e, job, nullptr, &why) == 0) {
 		cmd_warn(e->cmd, "entry %" PRIu64 ": %s", job->index, why);
 		/* As waitpid() reports that exit status. */
 		return (struct cmd_result){.status = CMD_STATUS_NOT_EXECUTABLE
 						     << 8};
 	}
-	if (!each_make_task(e, job, NULL, task))
+	if (!each_make_task(e, job, nullptr, task))
 		return (struct cmd_result){.error = errno};
 	r = cmd_job_run_task(task, e->command);
 	cmd_overtime_check(e->cmd, cmd_guard_boot_ms() - began_ms);

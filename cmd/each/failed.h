@@ -8,11 +8,11 @@
 
 #define FAILED_REASON_BYTES 32
 
-/* Such as `status 7`; NULL: it is not known. */
+/* Such as `status 7`; null: it is not known. */
 const char *failed_reason(enum rk_job_end end, int number,
 			  char text[FAILED_REASON_BYTES]);
 
-/* Add the field `data` to a row; `data` is NULL if they are not known. */
+/* Add the field `data` to a row; `data` is null if they are not known. */
 void failed_print_data(struct table *t, const char *data, size_t len);
 
 /* Do `action` for the jobs with these indexes; if `count` is 0, for all that

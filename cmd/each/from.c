@@ -59,7 +59,7 @@ find_since(const struct new_group *g, uint64_t since_ms, struct found *found,
 				     .repeats = true,
 				     .since_ms = since_ms};
 
-	*found = (struct found){.index = 0};
+	*found = (struct found){};
 	return rk_client_read(g->client, &what, on_found, found, err);
 }
 

@@ -63,14 +63,14 @@ check_in(struct latest *l, rk_index index)
 			l->ahead[kept++] = l->ahead[i];
 	}
 	l->ahead = reallocarray(l->ahead, kept + 1, sizeof *l->ahead);
-	if (l->ahead == NULL)
+	if (l->ahead == nullptr)
 		abort();
 	l->ahead[kept] = index;
 	l->ahead_count = kept + 1;
 	return has_run;
 }
 
-/* Get a key. Without an error, `value->data` is NULL if it has no data. */
+/* Get a key. Without an error, `value->data` is null if it has no data. */
 static enum rk_code
 get_key(const struct latest *l, const char *key, struct rk_key_value *value,
 	struct rk_error *err)
@@ -79,7 +79,7 @@ get_key(const struct latest *l, const char *key, struct rk_key_value *value,
 		l->client, key, RK_LINEARIZABLE, 0, 0, value, err);
 
 	if (rc == RK_ABSENT)
-		value->data = NULL;
+		value->data = nullptr;
 	return rc == RK_ABSENT ? RK_OK : rc;
 }
 
@@ -102,12 +102,12 @@ get_newest(struct latest *l, const char *key)
 	struct rk_key_value value;
 
 	l->rc = get_key(l, key, &value, &l->err);
-	if (l->rc || value.data == NULL)
+	if (l->rc || value.data == nullptr)
 		return false;
 	rk_client_key_author(l->client, l->author);
 	snprintf(l->key, sizeof l->key, "%s", key);
 	l->data = realloc(l->data, value.len + 1);
-	if (l->data == NULL)
+	if (l->data == nullptr)
 		abort();
 	l->job = (struct rk_job){.index = value.index,
 				 .time_ms = value.time_ms,
@@ -127,7 +127,7 @@ postpone(struct latest *l, unsigned failures)
 
 	l->failed =
 		reallocarray(l->failed, l->failed_count + 1, sizeof *l->failed);
-	if (l->failed == NULL || key == NULL)
+	if (l->failed == nullptr || key == nullptr)
 		abort();
 	l->failed[l->failed_count++] = (struct version){
 		.key = key,
@@ -185,15 +185,15 @@ run_tries(struct latest *l)
 
 /* ---- failed versions ---- */
 
-/* The one that is due first; NULL: there is none. */
+/* The one that is due first; null: there is none. */
 static struct version *
 first_due(const struct latest *l)
 {
-	struct version *first = NULL;
+	struct version *first = nullptr;
 	size_t i;
 
 	for (i = 0; i < l->failed_count; i++) {
-		if (first == NULL || l->failed[i].due_ms < first->due_ms)
+		if (first == nullptr || l->failed[i].due_ms < first->due_ms)
 			first = &l->failed[i];
 	}
 	return first;
@@ -206,7 +206,7 @@ run_due(struct latest *l)
 	struct version *first = first_due(l), v;
 	bool is_newest;
 
-	if (first == NULL || first->due_ms > clock_now_ms())
+	if (first == nullptr || first->due_ms > clock_now_ms())
 		return;
 	v = *first;
 	is_newest = get_newest(l, v.key) && l->job.index == v.index;
@@ -251,7 +251,7 @@ read_table(struct latest *l, struct rk_client *client)
 {
 	const struct rk_key_read keys = {.key = l->each->options.key,
 					 .latest = true};
-	const struct rk_read what = {.follow = false};
+	const struct rk_read what = {};
 	struct rk_error err;
 
 	if (rk_client_read_keys(client, &what, &keys, on_change, l, &err) &&
@@ -269,8 +269,9 @@ wait_for_work(const struct latest *l, const struct rk_follower *f)
 	const struct version *first = first_due(l);
 	uint64_t now_ms = clock_now_ms();
 
-	if (first == NULL || first->due_ms > now_ms)
-		poll(&p, 1, first != NULL ? (int)(first->due_ms - now_ms) : -1);
+	if (first == nullptr || first->due_ms > now_ms)
+		poll(&p, 1,
+		     first != nullptr ? (int)(first->due_ms - now_ms) : -1);
 }
 
 static void
@@ -297,7 +298,7 @@ follow(struct latest *l, struct rk_client *client)
 {
 	const struct rk_follower_options options = {
 		.keys = {.key = l->each->options.key, .latest = true}};
-	struct rk_follower *f = NULL;
+	struct rk_follower *f = nullptr;
 
 	l->rc = rk_follower_open(client, &options, &f, &l->err);
 	while (may_continue(l)) {
@@ -315,8 +316,8 @@ check_key_found(struct latest *l)
 {
 	const char *const key = l->each->options.key;
 
-	if (!l->rc && l->job.index == 0 && key != NULL &&
-	    strchr(key, '*') == NULL)
+	if (!l->rc && l->job.index == 0 && key != nullptr &&
+	    strchr(key, '*') == nullptr)
 		l->rc = cmd_error(&l->err, RK_ABSENT, "the command was not run",
 				  "no such key: %s", key);
 }

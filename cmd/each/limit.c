@@ -48,7 +48,7 @@ put_key(struct rk_client *client, const char *key, const char *text,
 	rk_index ignored;
 
 	rk_session_new(session);
-	return rk_client_append_whole(client, &batch, &keyed, NULL, &ignored,
+	return rk_client_append_whole(client, &batch, &keyed, nullptr, &ignored,
 				      err);
 }
 
@@ -56,7 +56,8 @@ static enum rk_code
 delete_key(struct rk_client *client, const char *key, struct rk_error *err)
 {
 	const struct rk_keyed keyed = {.key = key, .reserved = true};
-	const enum rk_code rc = rk_client_key_delete(client, &keyed, NULL, err);
+	const enum rk_code rc =
+		rk_client_key_delete(client, &keyed, nullptr, err);
 
 	return rc == RK_ABSENT ? RK_OK : rc;
 }

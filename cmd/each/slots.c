@@ -37,7 +37,7 @@ block_signals(struct parent *p)
 	sigaddset(&p->signals, SIGCHLD);
 	sigaddset(&p->signals, SIGTSTP);
 	for (i = 0; i < sizeof forwarded / sizeof forwarded[0]; i++) {
-		if (sigaction(forwarded[i], NULL, &action) == 0 &&
+		if (sigaction(forwarded[i], nullptr, &action) == 0 &&
 		    action.sa_handler != SIG_IGN)
 			sigaddset(&p->signals, forwarded[i]);
 	}
@@ -78,7 +78,7 @@ fork_slots(struct parent *p, size_t count)
 			prctl(PR_SET_PDEATHSIG, SIGKILL);
 			if (getppid() != self)
 				_exit(CMD_STATUS_FAILED);
-			sigprocmask(SIG_SETMASK, &p->before, NULL);
+			sigprocmask(SIG_SETMASK, &p->before, nullptr);
 			return true;
 		}
 		if (pid < 0) {
@@ -126,7 +126,7 @@ forward(struct parent *p, const siginfo_t *info)
 		p->is_stopping = true;
 }
 
-_Noreturn static void
+[[noreturn]] static void
 exit_as_slot(const struct parent *p)
 {
 	if (p->status == 0 && p->has_failed_jobs)
@@ -134,7 +134,7 @@ exit_as_slot(const struct parent *p)
 	if (!WIFSIGNALED(p->status))
 		exit(WEXITSTATUS(p->status));
 	prctl(PR_SET_DUMPABLE, 0); /* Avoid a second core file. */
-	sigprocmask(SIG_SETMASK, &p->before, NULL);
+	sigprocmask(SIG_SETMASK, &p->before, nullptr);
 	raise(WTERMSIG(p->status));
 	exit(128 + WTERMSIG(p->status));
 }

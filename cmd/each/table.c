@@ -60,7 +60,7 @@ text_begin(struct text *t)
 {
 	free(t->data);
 	t->file = open_memstream(&t->data, &t->len);
-	if (t->file == NULL)
+	if (t->file == nullptr)
 		abort();
 }
 
@@ -76,13 +76,13 @@ text_take(struct text *to, struct text *from)
 {
 	free(to->data);
 	*to = *from;
-	*from = (struct text){.data = NULL};
+	*from = (struct text){};
 }
 
 static bool
 text_equals(const struct text *a, const struct text *b)
 {
-	return a->data != NULL && b->data != NULL && a->len == b->len &&
+	return a->data != nullptr && b->data != nullptr && a->len == b->len &&
 	       memcmp(a->data, b->data, a->len) == 0;
 }
 
@@ -94,7 +94,7 @@ print_without_nul(FILE *to, const char *data, size_t len)
 {
 	const char *nul;
 
-	while ((nul = memchr(data, '\0', len)) != NULL) {
+	while ((nul = memchr(data, '\0', len)) != nullptr) {
 		fprintf(to, "%s\\x00", data);
 		len -= (size_t)(nul + 1 - data);
 		data = nul + 1;
@@ -136,7 +136,7 @@ read_rows(struct table *t, struct rk_error *err)
 {
 	const struct rk_key_read keys = {.key = t->pattern, .latest = true};
 	const struct rk_read what = {.types = TYPE(DATA) | TYPE(GONE)};
-	struct text before = {.data = NULL};
+	struct text before = {};
 	enum rk_code rc;
 
 	do {
@@ -176,7 +176,7 @@ sort_rows(struct table *t)
 	const char *row;
 	size_t i;
 
-	if (rows == NULL)
+	if (rows == nullptr)
 		abort();
 	rows[0] = t->rows.data;
 	for (i = 1; i < t->count; i++)
@@ -209,7 +209,7 @@ on_end(void *user, const struct rk_entry *entry)
 static enum rk_code
 read_end(struct table *t, const struct rk_read *what, struct rk_error *err)
 {
-	const struct rk_key_read all = {.key = NULL};
+	const struct rk_key_read all = {};
 	enum rk_code rc;
 
 	do
@@ -268,7 +268,7 @@ poll_once(struct table *t, uint64_t wait_ms, bool *has_changed,
 	  struct rk_error *err)
 {
 	const struct rk_key_read keys = {
-		.key = selects_delayed(t->pattern) ? NULL : t->pattern};
+		.key = selects_delayed(t->pattern) ? nullptr : t->pattern};
 	struct rk_read what = {.from = (int64_t)t->next,
 			       .types = TYPE(DATA) | TYPE(GONE) | TYPE(DELETE)};
 	enum rk_code rc;
@@ -281,7 +281,7 @@ poll_once(struct table *t, uint64_t wait_ms, bool *has_changed,
 	if (!rc && !*has_changed && t->next > (rk_index)what.from) {
 		what.to = t->next - 1;
 		what.types = TYPE(CONFIGURATION);
-		rc = rk_client_fetch(t->client, &what, NULL, 1, 0, on_change,
+		rc = rk_client_fetch(t->client, &what, nullptr, 1, 0, on_change,
 				     has_changed, &ignored, err);
 	}
 	/* Forgotten entries may have been changes. */
@@ -325,8 +325,8 @@ is_finished(const struct table *t)
 	const struct each *e = t->each;
 
 	return t->result.error != 0 ||
-	       (e->options.drain &&
-		(t->installed.data != NULL || t->failures >= e->options.tries));
+	       (e->options.drain && (t->installed.data != nullptr ||
+				     t->failures >= e->options.tries));
 }
 
 /* Read the table, and run the command unless it has this one already. */
@@ -354,7 +354,7 @@ install(struct table *t, struct rk_error *err)
 		return RK_OK;
 	}
 	/* It may have done a part, so even the previous table is new again. */
-	text_take(&t->installed, &(struct text){.data = NULL});
+	text_take(&t->installed, &(struct text){});
 	t->failures++;
 	each_describe(t->result.status, failure);
 	if (t->result.error != 0)
@@ -371,8 +371,8 @@ table_run(const struct each *e)
 {
 	struct table t = {.each = e,
 			  .client = cmd_client(e->cmd),
-			  .pattern =
-				  e->options.key != NULL ? e->options.key : "*",
+			  .pattern = e->options.key != nullptr ? e->options.key
+							       : "*",
 			  /* Or it might finish after that of a successor. */
 			  .task.ends_with_program = true};
 	struct rk_error err;

@@ -23,8 +23,9 @@ print_row(void *user, const struct rk_job_status *job)
 	table_number(t, "index", "INDEX", 5, job->index);
 	table_text(t, "state", "STATE", -5, job->state_name);
 	table_text(t, "host", "HOST", -4,
-		   job->host[0] != '\0' ? job->host : NULL);
-	table_text(t, "since", "SINCE", -5, job->since_ms != 0 ? since : NULL);
+		   job->host[0] != '\0' ? job->host : nullptr);
+	table_text(t, "since", "SINCE", -5,
+		   job->since_ms != 0 ? since : nullptr);
 	table_number(t, "tries", "TRIES", 5, job->tries);
 	failed_print_data(t, job->data, job->len);
 	table_end_row(t);
@@ -45,7 +46,7 @@ track_list(const struct cmd *c, const char *group, const rk_index *jobs,
 				      .user = &table};
 	struct rk_error err;
 	const enum rk_code rc =
-		rk_group_jobs(client, group, &which, NULL, &err);
+		rk_group_jobs(client, group, &which, nullptr, &err);
 
 	table_flush(&table);
 	rk_client_close(client);
@@ -69,7 +70,7 @@ note_ending(void *user, const struct rk_job_status *job)
 		const char *why = failed_reason(job->end, job->number, reason);
 
 		cmd_warn(e->cmd, "job %" PRIu64 " has failed%s%s", job->index,
-			 why != NULL ? ": " : "", why != NULL ? why : "");
+			 why != nullptr ? ": " : "", why != nullptr ? why : "");
 		e->has_failed = true;
 	} else if (job->state == RK_STATE_CANCELLED) {
 		cmd_warn(e->cmd, "job %" PRIu64 " was cancelled", job->index);
@@ -98,7 +99,7 @@ track_await(const struct cmd *c, const char *group, const rk_index *jobs,
 	struct rk_error err;
 	enum rk_code rc;
 
-	rc = rk_group_jobs(client, group, &which, NULL, &err);
+	rc = rk_group_jobs(client, group, &which, nullptr, &err);
 	rk_client_close(client);
 	if (rc)
 		return cmd_fail(c, &err);

@@ -20,10 +20,10 @@ reboot_identify(struct reboot *r, struct rk_error *err)
 	/* Clones may share a machine id, and unrelated hosts a name. */
 	host_name(host);
 	if (!host_hash_id(HOST_MACHINE_ID, &machine) && errno != ENOENT)
-		return cmd_error(err, RK_FAILED, NULL, HOST_MACHINE_ID ": %s",
-				 strerror(errno));
+		return cmd_error(err, RK_FAILED, nullptr,
+				 HOST_MACHINE_ID ": %s", strerror(errno));
 	if (!host_hash_id(HOST_BOOT_ID, &boot))
-		return cmd_error(err, RK_FAILED, NULL, HOST_BOOT_ID ": %s",
+		return cmd_error(err, RK_FAILED, nullptr, HOST_BOOT_ID ": %s",
 				 strerror(errno));
 	r->host_len = holder_format_boot(r->value, host, machine, boot);
 	r->host_fd = open(HOST_MACHINE_ID, O_RDONLY | O_CLOEXEC);
@@ -67,14 +67,14 @@ lock_byte(int fd, int command, short type, off_t byte)
 bool
 reboot_enter(struct reboot *r, const char *cluster, const char *name)
 {
-	const char *const parts[] = {r->value, cluster, name, NULL};
+	const char *const parts[] = {r->value, cluster, name, nullptr};
 	const int fd = r->host_fd;
 	uint64_t hash = HASH_FNV_EMPTY;
 	off_t byte;
 	int other;
 	size_t i;
 
-	for (i = 0; parts[i] != NULL; i++)
+	for (i = 0; parts[i] != nullptr; i++)
 		hash = hash_fnv(hash, parts[i], strlen(parts[i]));
 	byte = (off_t)(hash >> 2);
 	while ((other = lock_byte(fd, F_OFD_GETLK, F_WRLCK, byte)) == F_UNLCK) {
@@ -127,7 +127,7 @@ reboot_choose_own(const struct reboot *r, struct cmd_hold *h, const char *name,
 
 struct finds {
 	const char *name;
-	/* Whose slots: those of this host; or, if it is NULL, those of any host
+	/* Whose slots: those of this host; or, if it is null, those of any host
 	 * with the name `host`. */
 	const struct reboot *reboot;
 	const char *host;
@@ -145,12 +145,12 @@ matches(const struct finds *f, const struct rk_entry *entry)
 {
 	static const char lease[] = ",\"ttl_ms\":";
 
-	if (f->reboot != NULL)
+	if (f->reboot != nullptr)
 		return is_own(f->reboot, entry->data, entry->len);
 	if (f->wants_erased)
 		return entry->type == RK_ENTRY_GONE &&
 		       memmem(entry->line, entry->line_len, lease,
-			      sizeof lease - 1) == NULL;
+			      sizeof lease - 1) == nullptr;
 	return holder_is_boot_of((struct rk_data){entry->data, entry->len},
 				 f->host);
 }
@@ -171,7 +171,7 @@ on_entry(void *user, const struct rk_entry *entry)
 		return true;
 	}
 	f->count++;
-	if (r != NULL && memcmp(entry->data, r->value, entry->len) == 0)
+	if (r != nullptr && memcmp(entry->data, r->value, entry->len) == 0)
 		f->has_current = true;
 	else
 		f->entries[slot] = entry->index;

@@ -20,7 +20,8 @@ struct reboot {
 
 /* Make the value for this host and this boot. Call this before the guard is
  * started. */
-RK_CHECKED enum rk_code reboot_identify(struct reboot *r, struct rk_error *err);
+[[nodiscard]] enum rk_code reboot_identify(struct reboot *r,
+					   struct rk_error *err);
 
 /* The lease to request for about `ms`. It is odd, which marks the entries of
  * programs that call reboot_enter(). The value has no such mark, as it must
@@ -33,20 +34,20 @@ bool reboot_enter(struct reboot *r, const char *cluster, const char *name);
 
 /* If this host holds one of the first `*count` slots, choose only that: set
  * `*count` to 1, and `h->lease.replaces` unless a command may still use it. */
-RK_CHECKED enum rk_code reboot_choose_own(const struct reboot *r,
-					  struct cmd_hold *h, const char *name,
-					  unsigned *count,
-					  struct rk_error *err);
+[[nodiscard]] enum rk_code reboot_choose_own(const struct reboot *r,
+					     struct cmd_hold *h,
+					     const char *name, unsigned *count,
+					     struct rk_error *err);
 
 /* Release the slots of the lock `name` that this host took in an earlier boot,
  * and no others. */
-RK_CHECKED enum rk_code reboot_release(const struct reboot *r,
-				       const struct cmd *c, const char *name,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code reboot_release(const struct reboot *r,
+					  const struct cmd *c, const char *name,
+					  struct rk_error *err);
 
 /* Release the slots of the lock `name` that any host with the name `host` took,
  * in any boot. RK_ABSENT: there are none. */
-RK_CHECKED enum rk_code reboot_break(const char *host, const struct cmd *c,
-				     const char *name, struct rk_error *err);
+[[nodiscard]] enum rk_code reboot_break(const char *host, const struct cmd *c,
+					const char *name, struct rk_error *err);
 
 #endif /* LOCK_REBOOT_H */

@@ -74,7 +74,7 @@ static enum rk_code
 restart(struct search *s, struct rk_error *err)
 {
 	const struct rk_read last = {.from = -1, .types = ~0U, .repeats = true};
-	const struct rk_key_read all = {.key = NULL};
+	const struct rk_key_read all = {};
 
 	memset(s->is_taken, 0, sizeof s->is_taken);
 	s->next = 0;

@@ -25,8 +25,8 @@ void slots_pattern(char pattern[SLOTS_KEY_BYTES], const char *name);
 unsigned slots_find(const char *name, const struct rk_entry *entry);
 
 /* Like cmd_hold_acquire(), for any of the first `count` slots. */
-RK_CHECKED enum rk_code slots_acquire(struct cmd_hold *h, const char *name,
-				      unsigned count, bool no_wait,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code slots_acquire(struct cmd_hold *h, const char *name,
+					 unsigned count, bool no_wait,
+					 struct rk_error *err);
 
 #endif /* LOCK_SLOTS_H */

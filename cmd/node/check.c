@@ -41,7 +41,7 @@ enum trouble {
 
 static const struct remedy {
 	enum trouble trouble;
-	const char *programs; /* NULL: all. */
+	const char *programs; /* Null: all. */
 	const char *about;
 	const char *before[3]; /* Words before the program, and after it. */
 	const char *after[3];
@@ -69,9 +69,9 @@ static const struct remedy {
 	{TROUBLE_ODD, " sqlite3 ", MARKED, .marker = SQL_MARKER},
 	{TROUBLE_ANSWERS, " bc ", MARKED, .marker = BC_MARKER},
 	{TROUBLE_ODD, " bc ", MARKED, .marker = BC_MARKER},
-	{TROUBLE_ANSWERS, NULL, "stdbuf -oL helps",
+	{TROUBLE_ANSWERS, nullptr, "stdbuf -oL helps",
 	 .before = {"stdbuf", "-oL"}},
-	{TROUBLE_ANSWERS, NULL,
+	{TROUBLE_ANSWERS, nullptr,
 	 "--one-shot helps: it restarts the program for each entry, and keeps "
 	 "only "
 	 "files",
@@ -87,7 +87,7 @@ static const struct remedy {
 static const struct known {
 	const char *programs;
 	const char *entries[9];
-	const char *advice; /* NULL: the common one. */
+	const char *advice; /* Null: the common one. */
 } known[] = {
 	{" sqlite3 ",
 	 {"create table t (name text, n int);",
@@ -95,16 +95,18 @@ static const struct known {
 	  "insert into t values ('pear', 2);", "select * from t;",
 	  "update t set n = n + 1 where name = 'pear';",
 	  "select sum(n) from t;"},
-	 NULL},
-	{" bc ", {"1 + 2", "a = 3", "a ^ 64", "a = a * 7", "a", "7 / 2"}, NULL},
+	 nullptr},
+	{" bc ",
+	 {"1 + 2", "a = 3", "a ^ 64", "a = a * 7", "a", "7 / 2"},
+	 nullptr},
 	{" jq ",
 	 {"{\"set\":\"apple\",\"n\":1}", "{\"set\":\"pear\",\"n\":2}",
 	  "{\"get\":\"apple\"}", "{\"n\":[1,2,3]}", "{}"},
 	 "use -R, and begin with `(try fromjson catch null) |'"},
-	{NULL,
+	{nullptr,
 	 {"set apple 1", "set pear 2", "get apple", "add pear 3", "1 2 3",
 	  "get pear", "plum=4", "set apple 1"},
-	 NULL},
+	 nullptr},
 };
 
 /* The position of the program, after `env NAME=VALUE` and `stdbuf -oL`. */
@@ -114,13 +116,13 @@ program_at(const struct rk_program *p)
 	static const char *const starters[] = {"env", "stdbuf", "nice"};
 	size_t at, i;
 
-	for (at = 0; p->command[at] != NULL; at++) {
+	for (at = 0; p->command[at] != nullptr; at++) {
 		for (i = 0; i < LEN(starters) &&
 			    strcmp(p->command[at], starters[i]) != 0;)
 			i++;
 		if (i == LEN(starters) &&
 		    (at == 0 || (p->command[at][0] != '-' &&
-				 strchr(p->command[at], '=') == NULL)))
+				 strchr(p->command[at], '=') == nullptr)))
 			return at;
 	}
 	return 0;
@@ -133,8 +135,9 @@ is_one_of(const char *programs, const struct rk_program *p)
 	const char *slash = strrchr(path, '/');
 	char name[64];
 
-	snprintf(name, sizeof name, " %s ", slash != NULL ? slash + 1 : path);
-	return programs == NULL || strstr(programs, name) != NULL;
+	snprintf(name, sizeof name, " %s ",
+		 slash != nullptr ? slash + 1 : path);
+	return programs == nullptr || strstr(programs, name) != nullptr;
 }
 
 static size_t
@@ -142,13 +145,13 @@ put_words(char **to, const char *const *words)
 {
 	size_t i;
 
-	for (i = 0; i < 3 && words[i] != NULL; i++)
+	for (i = 0; i < 3 && words[i] != nullptr; i++)
 		to[i] = (char *)(uintptr_t)words[i];
 	return i;
 }
 
 /* Apply the i-th remedy to a command and its options, and return its
- * description; NULL if there are no more. The caller frees `changed->command`,
+ * description; null if there are no more. The caller frees `changed->command`,
  * but not its words, which are the program's or constant. */
 static const char *
 remedy(enum trouble trouble, size_t i, const struct rk_program *program,
@@ -159,16 +162,16 @@ remedy(enum trouble trouble, size_t i, const struct rk_program *program,
 
 	for (;; r++) {
 		if (r == remedies + LEN(remedies))
-			return NULL;
+			return nullptr;
 		if (r->trouble == trouble && is_one_of(r->programs, program) &&
 		    i-- == 0)
 			break;
 	}
-	while (program->command[count] != NULL)
+	while (program->command[count] != nullptr)
 		count++;
 	*changed = *program;
 	changed->command = calloc(count + 7, sizeof *changed->command);
-	if (changed->command == NULL)
+	if (changed->command == nullptr)
 		abort();
 	n = put_words(changed->command, r->before);
 	for (k = 0; k < count; k++) {
@@ -176,10 +179,10 @@ remedy(enum trouble trouble, size_t i, const struct rk_program *program,
 		if (k == at)
 			n += put_words(changed->command + n, r->after);
 	}
-	if (r->marker != NULL) {
+	if (r->marker != nullptr) {
 		changed->reply = RK_REPLY_MARKER;
 		changed->marker = r->marker;
-		if (program->save == NULL) {
+		if (program->save == nullptr) {
 			changed->save = r->save;
 			changed->load = r->load;
 		}
@@ -199,7 +202,7 @@ look_up(const struct rk_program *program)
 	return k;
 }
 
-/* Sample entries that `program` understands; the last is NULL. */
+/* Sample entries that `program` understands; the last is null. */
 static const char *const *
 remedy_entries(const struct rk_program *program)
 {
@@ -212,9 +215,10 @@ remedy_advice(const struct rk_program *program)
 {
 	const char *advice = look_up(program)->advice;
 
-	return advice != NULL ? advice
-			      : "anybody may append such a line, so it needs "
-				"an answer, too";
+	return advice != nullptr
+		       ? advice
+		       : "anybody may append such a line, so it needs "
+			 "an answer, too";
 }
 
 /* Print the command line that serves the program. */
@@ -231,14 +235,14 @@ remedy_print(const struct rk_program *program)
 	printf("raft-node serve ...%s", replies[program->reply]);
 	if (program->reply == RK_REPLY_MARKER)
 		cmd_print_word("--marker=", program->marker);
-	if (program->save != NULL)
+	if (program->save != nullptr)
 		cmd_print_word("--save=", program->save);
-	if (program->load != NULL)
+	if (program->load != nullptr)
 		cmd_print_word("--load=", program->load);
-	if (program->query != NULL)
+	if (program->query != nullptr)
 		cmd_print_word("--query=", program->query);
 	fputs(" --", stdout);
-	for (word = program->command; *word != NULL; word++)
+	for (word = program->command; *word != nullptr; word++)
 		cmd_print_word("", *word);
 	putchar('\n');
 }
@@ -334,7 +338,7 @@ is_same(const struct comparison *c, const struct instance *a,
 	const struct instance *b, size_t from)
 {
 	char entry[QUOTE_BYTES], one[QUOTE_BYTES], two[QUOTE_BYTES];
-	struct rk_data x = {0}, y = {0};
+	struct rk_data x = {}, y = {};
 	size_t i;
 
 	for (i = from; i < c->count; i++) {
@@ -415,9 +419,9 @@ compare(struct harness *h, const struct rk_program *program, enum compared how,
 	const struct rk_entry *entries, size_t count, char why[WHY_BYTES])
 {
 	const struct comparison c = {h, program, entries, count, why};
-	struct instance a = {0}, b = {0}, third = {0};
+	struct instance a = {}, b = {}, third = {};
 	uint64_t begin_ms = clock_now_ms();
-	struct rk_error err = {0};
+	struct rk_error err = {};
 	bool ok;
 
 	why[0] = '\0';
@@ -474,8 +478,8 @@ report(struct steps *t, const char *what, const char *why, const char *advice)
 		printf("ok - %s\n", what);
 	else
 		printf("not ok - %s: %s%s%s\n", what, why,
-		       advice != NULL ? "; " : "",
-		       advice != NULL ? advice : "");
+		       advice != nullptr ? "; " : "",
+		       advice != nullptr ? advice : "");
 	fflush(stdout);
 	return ok;
 }
@@ -489,8 +493,9 @@ find_remedy(struct steps *t, enum trouble trouble,
 	const char *about;
 	size_t i;
 
-	for (i = 0; !harness_is_stopped(&t->harness) &&
-		    (about = remedy(trouble, i, &t->program, &changed)) != NULL;
+	for (i = 0;
+	     !harness_is_stopped(&t->harness) &&
+	     (about = remedy(trouble, i, &t->program, &changed)) != nullptr;
 	     i++) {
 		if (is_fine(t, &changed)) {
 			free(t->program.command);
@@ -499,7 +504,7 @@ find_remedy(struct steps *t, enum trouble trouble,
 		}
 		free(changed.command);
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* Test whether the program starts. */
@@ -510,12 +515,12 @@ steps_start(struct steps *t)
 		[PROBE_ENDED] = "it has to read entries until its input "
 				"ends, unless you use --one-shot",
 		[PROBE_BANNER] = "look for an option that makes it quiet",
-		[PROBE_EXTRA_LINES] = NULL};
+		[PROBE_EXTRA_LINES] = nullptr};
 	struct probe probe;
 	char why[WHY_BYTES];
 
-	harness_probe(&probe, &t->harness, &t->program, NULL, 0);
-	describe_probe(&probe, &t->harness, NULL, false, why);
+	harness_probe(&probe, &t->harness, &t->program, nullptr, 0);
+	describe_probe(&probe, &t->harness, nullptr, false, why);
 	return report(t, "it starts, and waits in silence", why,
 		      advice[probe.result]);
 }
@@ -526,13 +531,13 @@ steps_start(struct steps *t)
 #define NOTICE_MS 1000
 
 /* Read the first lines of standard input, unless it is a terminal. If there are
- * none, take those of `built_in`, which ends with NULL. */
+ * none, take those of `built_in`, which ends with null. */
 static void
 samples_read(struct samples *s, const struct cmd *c,
 	     const char *const *built_in)
 {
 	struct pollfd input = {STDIN_FILENO, POLLIN, 0};
-	char *line = NULL;
+	char *line = nullptr;
 	size_t cap = 0;
 	ssize_t len;
 
@@ -544,12 +549,12 @@ samples_read(struct samples *s, const struct cmd *c,
 		len -= len > 0 && line[len - 1] == '\n';
 		s->entries[s->count].data = line;
 		s->entries[s->count++].len = (size_t)len;
-		line = NULL;
+		line = nullptr;
 		cap = 0;
 	}
 	free(line);
 	s->are_given = s->count > 0;
-	for (; !s->are_given && built_in[s->count] != NULL; s->count++) {
+	for (; !s->are_given && built_in[s->count] != nullptr; s->count++) {
 		s->entries[s->count].data = built_in[s->count];
 		s->entries[s->count].len = strlen(built_in[s->count]);
 	}
@@ -597,7 +602,7 @@ steps_odd(struct steps *t)
 		"an answer to a line that is not UTF-8",
 		"an answer to a line with open quotes and brackets"};
 	static char xs[LONG_BYTES];
-	const char *advice = NULL;
+	const char *advice = nullptr;
 	char why[WHY_BYTES];
 	bool are_fine;
 	size_t i;
@@ -614,9 +619,9 @@ steps_odd(struct steps *t)
 		why[0] = '\0';
 		if (!are_fine && !takes(t, &t->program, t->odd + 2 * i, 3, why))
 			advice = find_remedy(t, TROUBLE_ODD, odd_is_fine);
-		are_fine |= advice != NULL;
+		are_fine |= advice != nullptr;
 		report(t, what[i], why,
-		       advice != NULL ? advice : remedy_advice(&t->program));
+		       advice != nullptr ? advice : remedy_advice(&t->program));
 	}
 }
 
@@ -645,7 +650,7 @@ static bool
 try_answers(struct steps *t)
 {
 	const struct samples *s = &t->samples;
-	const char *advice = NULL;
+	const char *advice = nullptr;
 	char why[WHY_BYTES];
 	struct probe probe;
 
@@ -655,11 +660,11 @@ try_answers(struct steps *t)
 	if (probe.result != PROBE_OK)
 		advice = find_remedy(t, TROUBLE_ANSWERS, answers);
 	report(t, "one answer to each entry, at once", why,
-	       advice != NULL
+	       advice != nullptr
 		       ? advice
 		       : "it has to write one line for each, and flush its "
 			 "output");
-	return probe.result == PROBE_OK || advice != NULL;
+	return probe.result == PROBE_OK || advice != nullptr;
 }
 
 /* Whether the answers do not change between instances, possibly with a remedy.
@@ -679,22 +684,22 @@ try_copies(struct steps *t)
 	bool ok = true;
 
 	for (; how <= COMPARED_LOADED && ok; how++) {
-		if (how == COMPARED_LOADED && t->program.save == NULL &&
+		if (how == COMPARED_LOADED && t->program.save == nullptr &&
 		    t->program.reply != RK_REPLY_ONE_SHOT)
 			break;
-		advice = NULL;
+		advice = nullptr;
 		ok = compare(&t->harness, &t->program, how, t->samples.entries,
 			     t->samples.count, why);
 		if (!ok && how == COMPARED_LATER)
 			advice = find_remedy(t, TROUBLE_RANDOM,
 					     is_deterministic);
 		report(t, what[how], why,
-		       advice != NULL
+		       advice != nullptr
 			       ? advice
 			       : "they may depend on nothing but the "
 				 "entries: no time, random number, process "
 				 "id, order of a hash, or file elsewhere");
-		ok |= advice != NULL;
+		ok |= advice != nullptr;
 	}
 	return ok;
 }
@@ -705,11 +710,11 @@ check_run(const struct cmd *c, const struct rk_program *program)
 	struct steps t = {.program = *program};
 	size_t count = 0;
 
-	while (program->command[count] != NULL)
+	while (program->command[count] != nullptr)
 		count++;
 	/* Remedies replace the command. The harness has its own time limits. */
 	t.program.command = calloc(count + 1, sizeof *program->command);
-	if (t.program.command == NULL)
+	if (t.program.command == nullptr)
 		abort();
 	memcpy(t.program.command, program->command,
 	       count * sizeof *program->command);

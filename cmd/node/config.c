@@ -14,5 +14,5 @@ config_setting(const struct rk_settings *settings, const char *name)
 		if (strcmp(s.name, name) == 0)
 			return s.value;
 	}
-	return NULL;
+	return nullptr;
 }

@@ -18,13 +18,13 @@ struct config {
 	struct program_options program;
 	bool new_cluster, insecure, dev, print;
 	bool has_key;             /* The command line names the private key. */
-	char *from_file[OWN_MAX]; /* For each of own[]; NULL: not used. */
+	char *from_file[OWN_MAX]; /* For each of own[]; null: not used. */
 	struct cmd_option options[OWN_MAX + SETTINGS_MAX + 2];
 	size_t option_count;
 	char texts[SETTINGS_MAX][192];
 };
 
-/* The value of a setting; NULL if there is none of that name. */
+/* The value of a setting; null if there is none of that name. */
 const char *config_setting(const struct rk_settings *settings,
 			   const char *name);
 

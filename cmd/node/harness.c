@@ -44,9 +44,9 @@ end_call(struct instance *instance, enum rk_code rc, struct rk_error *err)
 	struct harness *h = instance->harness;
 
 	pthread_mutex_lock(&h->lock);
-	h->machine = NULL;
+	h->machine = nullptr;
 	if (rc && h->is_late)
-		cmd_error(err, RK_FAILED, NULL, "no answer within %.1f s",
+		cmd_error(err, RK_FAILED, nullptr, "no answer within %.1f s",
 			  (double)h->limit_ms / 1000);
 	pthread_mutex_unlock(&h->lock);
 	return !rc;
@@ -83,13 +83,13 @@ harness_restart(struct instance *instance, struct rk_error *err)
 void
 harness_end(struct instance *instance)
 {
-	if (instance->machine != NULL) {
+	if (instance->machine != nullptr) {
 		begin_call(instance, 0, true);
 		rk_program_free(instance->machine);
-		end_call(instance, RK_OK, NULL);
+		end_call(instance, RK_OK, nullptr);
 	}
 	rk_replies_free(instance->replies);
-	*instance = (struct instance){0};
+	*instance = (struct instance){};
 }
 
 /* How long the answers to these entries may take. */
@@ -175,7 +175,7 @@ find_child(const struct harness *h, enum purpose purpose)
 
 	snprintf(path, sizeof path, "/proc/self/task/%d/children", getpid());
 	list = fopen(path, "re");
-	while (list != NULL && found == 0 && fscanf(list, "%d", &pid) == 1) {
+	while (list != nullptr && found == 0 && fscanf(list, "%d", &pid) == 1) {
 		for (i = 0; i < OTHERS && h->others[i] != pid;)
 			i++;
 		if (i < OTHERS)
@@ -187,7 +187,7 @@ find_child(const struct harness *h, enum purpose purpose)
 		else if (purpose == FIND || getpgid(pid) != pid)
 			found = pid;
 	}
-	if (list != NULL)
+	if (list != nullptr)
 		fclose(list);
 	return found;
 }
@@ -201,7 +201,7 @@ harness_clean(const struct harness *h)
 	/* When a process exits, its children become ours. */
 	while ((pid = find_child(h, FIND)) > 0) {
 		kill(pid, SIGKILL);
-		while (waitpid(pid, NULL, 0) < 0 && errno == EINTR)
+		while (waitpid(pid, nullptr, 0) < 0 && errno == EINTR)
 			continue;
 	}
 }
@@ -227,11 +227,11 @@ script_begin(struct instance *instance, struct script *o, struct harness *h,
 	/* The machine searches this process's PATH, but the shell gets another.
 	 */
 	(void)program_find(program->command[0], o->program);
-	while (program->command[count] != NULL)
+	while (program->command[count] != nullptr)
 		count++;
 	p.command = calloc(count + 6, sizeof *p.command);
 	o->fd = open(o->output, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	if (p.command == NULL || o->fd < 0)
+	if (p.command == nullptr || o->fd < 0)
 		harness_fail(h, "open a file");
 	memcpy(p.command, words, sizeof words);
 	memcpy(p.command + 6, program->command + 1,
@@ -267,7 +267,7 @@ script_read(struct script *o)
 static bool
 harness_has_ended(const struct harness *h)
 {
-	siginfo_t info = {0};
+	siginfo_t info = {};
 	int pid = find_child(h, FIND_PROGRAM);
 
 	return pid > 0 &&
@@ -320,7 +320,7 @@ note_exit(struct probe *probe, struct instance *instance, struct rk_error *err)
 		return;
 	how = strstr(err->text, ": ");
 	snprintf(probe->text, sizeof probe->text, "%s",
-		 how != NULL ? how + 2 : err->text);
+		 how != nullptr ? how + 2 : err->text);
 }
 
 static void
@@ -338,7 +338,7 @@ probe_lines(struct probe *probe, struct instance *instance, struct script *o,
 	    const struct rk_entry *entries, size_t count)
 {
 	uint64_t limit_ms = instance->harness->limit_ms;
-	struct rk_error err = {0};
+	struct rk_error err = {};
 	size_t i;
 
 	if (count == 0 && script_wait(o, 0, QUIET_MS + limit_ms / 5)) {
@@ -370,7 +370,7 @@ static void
 probe_answers(struct probe *probe, struct instance *instance,
 	      const struct rk_entry *entries, size_t count)
 {
-	struct rk_error err = {0};
+	struct rk_error err = {};
 
 	while (probe->entry < count && probe->result == PROBE_OK) {
 		if (!harness_apply(instance, entries + probe->entry, 1, false,
@@ -431,11 +431,11 @@ harness_probe_whole(struct harness *h, const struct rk_program *program,
 
 	snprintf(path, sizeof path, "%s/input", h->dir);
 	input = fopen(path, "we");
-	for (i = 0; input != NULL && i < count; i++) {
+	for (i = 0; input != nullptr && i < count; i++) {
 		fwrite(entries[i].data, 1, entries[i].len, input);
 		putc('\n', input);
 	}
-	if (input == NULL || fclose(input) != 0)
+	if (input == nullptr || fclose(input) != 0)
 		harness_fail(h, "write the samples");
 	h->limit_ms = WHOLE_MS;
 	if (script_begin(&instance, &o, h, program, script, RK_REPLY_LINE,
@@ -484,16 +484,16 @@ watch(void *user)
 	int number;
 
 	while (!is_over) {
-		number = sigtimedwait(&h->signals, NULL, &pause);
+		number = sigtimedwait(&h->signals, nullptr, &pause);
 		pthread_mutex_lock(&h->lock);
 		if (number > 0)
 			h->signal = number;
-		if (h->machine != NULL)
+		if (h->machine != nullptr)
 			watch_call(h);
 		is_over = h->is_over;
 		pthread_mutex_unlock(&h->lock);
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* Block the signals that end this program, unless they are ignored. */
@@ -506,11 +506,11 @@ take_signals(struct harness *h)
 
 	sigemptyset(&h->signals);
 	for (i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
-		sigaction(numbers[i], NULL, &now);
+		sigaction(numbers[i], nullptr, &now);
 		if (now.sa_handler != SIG_IGN)
 			sigaddset(&h->signals, numbers[i]);
 	}
-	sigprocmask(SIG_BLOCK, &h->signals, NULL);
+	sigprocmask(SIG_BLOCK, &h->signals, nullptr);
 	/* A program that has ended does not read any more. */
 	signal(SIGPIPE, SIG_IGN);
 }
@@ -534,7 +534,7 @@ harness_open(struct harness *h, const struct cmd *c)
 		i++;
 	/* Orphans of a program become children of this process. */
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
-	pthread_mutex_init(&h->lock, NULL);
+	pthread_mutex_init(&h->lock, nullptr);
 	if (thread_start(&h->watcher, watch, h, &ignored))
 		abort();
 }
@@ -547,7 +547,7 @@ harness_close(struct harness *h)
 	pthread_mutex_lock(&h->lock);
 	h->is_over = true;
 	pthread_mutex_unlock(&h->lock);
-	pthread_join(h->watcher, NULL);
+	pthread_join(h->watcher, nullptr);
 	harness_clean(h);
 	dup2(h->stderr_fd, STDERR_FILENO);
 	close(h->stderr_fd);
@@ -563,7 +563,7 @@ harness_fail(struct harness *h, const char *what)
 {
 	struct rk_error err;
 
-	cmd_error(&err, RK_FAILED, NULL, "%s in %s: %s", what, h->dir,
+	cmd_error(&err, RK_FAILED, nullptr, "%s in %s: %s", what, h->dir,
 		  strerror(errno));
 	harness_close(h);
 	exit(cmd_finish(h->cmd, cmd_fail(h->cmd, &err)));
@@ -593,10 +593,10 @@ harness_last_message(const struct harness *h, char *text, size_t size)
 		len--;
 	text[len > 0 ? len : 0] = '\0';
 	line = strrchr(text, '\n');
-	line = line != NULL ? line + 1 : text;
+	line = line != nullptr ? line + 1 : text;
 	/* Remove the prefix that the machine has added. */
 	from_program = strstr(line, prefix);
-	if (from_program != NULL)
+	if (from_program != nullptr)
 		line = from_program + strlen(prefix);
 	memmove(text, line, strlen(line) + 1);
 }

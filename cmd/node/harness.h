@@ -43,7 +43,7 @@ void harness_open(struct harness *h, const struct cmd *c);
 void harness_close(struct harness *h);
 
 /* Report a system error, close the harness, and exit. */
-_Noreturn void harness_fail(struct harness *h, const char *what);
+[[noreturn]] void harness_fail(struct harness *h, const char *what);
 
 /* Whether a signal has arrived: then all calls fail. */
 bool harness_is_stopped(struct harness *h);
@@ -60,25 +60,25 @@ struct instance {
 };
 
 /* Start an instance. Call harness_end() even if this fails. */
-RK_CHECKED bool harness_begin(struct instance *instance, struct harness *h,
-			      const struct rk_program *program,
-			      struct rk_error *err);
+[[nodiscard]] bool harness_begin(struct instance *instance, struct harness *h,
+				 const struct rk_program *program,
+				 struct rk_error *err);
 void harness_end(struct instance *instance);
 
 /* Kill the instance, and start it again. */
-RK_CHECKED bool harness_restart(struct instance *instance,
-				struct rk_error *err);
+[[nodiscard]] bool harness_restart(struct instance *instance,
+				   struct rk_error *err);
 
 /* Apply entries; one by one, or all at once. */
-RK_CHECKED bool harness_apply(struct instance *instance,
-			      const struct rk_entry *entries, size_t count,
-			      bool at_once, struct rk_error *err);
+[[nodiscard]] bool harness_apply(struct instance *instance,
+				 const struct rk_entry *entries, size_t count,
+				 bool at_once, struct rk_error *err);
 
 /* Write the instance's state to a file, or read it from there. */
-RK_CHECKED bool harness_save(struct instance *instance, int fd,
-			     struct rk_error *err);
-RK_CHECKED bool harness_load(struct instance *instance, int fd,
-			     struct rk_error *err);
+[[nodiscard]] bool harness_save(struct instance *instance, int fd,
+				struct rk_error *err);
+[[nodiscard]] bool harness_load(struct instance *instance, int fd,
+				struct rk_error *err);
 
 /* ---- what a program writes, and when ---- */
 

@@ -14,20 +14,20 @@ static enum rk_program_reply
 reply_of(const struct cmd *c, const struct program_options *p)
 {
 	enum rk_program_reply reply =
-		p->marker != NULL ? RK_REPLY_MARKER : RK_REPLY_LINE;
+		p->marker != nullptr ? RK_REPLY_MARKER : RK_REPLY_LINE;
 
 	if (p->one_shot) {
-		if (p->reply != NULL || p->marker != NULL)
+		if (p->reply != nullptr || p->marker != nullptr)
 			cmd_usage(c, "--one-shot cannot be used with --reply "
 				     "or --marker: all output is the answer");
 		return RK_REPLY_ONE_SHOT;
 	}
 	/* The option's words are in the order of the enumeration. */
-	if (p->reply != NULL)
+	if (p->reply != nullptr)
 		reply = (enum rk_program_reply)cmd_choice(c, "--reply",
 							  p->reply);
 	if ((reply == RK_REPLY_MARKER) !=
-	    (p->marker != NULL && strstr(p->marker, "%m") != NULL))
+	    (p->marker != nullptr && strstr(p->marker, "%m") != nullptr))
 		cmd_usage(c, "--reply=marker and --marker=TEXT must be used "
 			     "together, and TEXT must contain %%m: for example "
 			     "--marker='.print %%m'");
@@ -38,10 +38,11 @@ static void
 check_state(const struct cmd *c, const struct program_options *p,
 	    enum rk_program_reply reply)
 {
-	if (p->save == NULL && p->load == NULL)
+	if (p->save == nullptr && p->load == nullptr)
 		return;
-	if (p->save == NULL || p->load == NULL ||
-	    strstr(p->save, "%f") == NULL || strstr(p->load, "%f") == NULL)
+	if (p->save == nullptr || p->load == nullptr ||
+	    strstr(p->save, "%f") == nullptr ||
+	    strstr(p->load, "%f") == nullptr)
 		cmd_usage(c, "--save and --load must be used together, and "
 			     "each must contain %%f: "
 			     "for example --save='save %%f' --load='load %%f'");
@@ -54,12 +55,12 @@ bool
 program_find(const char *name, char path[PATH_MAX])
 {
 	const char *at = getenv("PATH");
-	bool has_slash = strchr(name, '/') != NULL;
+	bool has_slash = strchr(name, '/') != nullptr;
 	size_t len;
 
-	if (has_slash && realpath(name, path) != NULL)
+	if (has_slash && realpath(name, path) != nullptr)
 		return faccessat(AT_FDCWD, path, X_OK, AT_EACCESS) == 0;
-	for (; !has_slash && at != NULL && *at != '\0';
+	for (; !has_slash && at != nullptr && *at != '\0';
 	     at += len + (at[len] == ':')) {
 		len = strcspn(at, ":");
 		snprintf(path, PATH_MAX, "%.*s/%s", (int)len, at, name);
@@ -67,7 +68,7 @@ program_find(const char *name, char path[PATH_MAX])
 			return true;
 	}
 	snprintf(path, PATH_MAX, "%s", name);
-	return !has_slash && at == NULL;
+	return !has_slash && at == nullptr;
 }
 
 /* Only text files count, such as scripts. An argument that names a database is
@@ -83,11 +84,11 @@ is_text_here(const char *name)
 	if (name[0] == '/' || stat(name, &s) < 0 || !S_ISREG(s.st_mode))
 		return false;
 	file = fopen(name, "re");
-	if (file == NULL)
+	if (file == nullptr)
 		return false;
 	len = fread(text, 1, sizeof text, file);
 	fclose(file);
-	return len > 0 && memchr(text, '\0', len) == NULL;
+	return len > 0 && memchr(text, '\0', len) == nullptr;
 }
 
 struct rk_program
@@ -102,10 +103,10 @@ program_parse(const struct cmd *c, const struct program_options *p,
 	char path[PATH_MAX];
 	size_t i;
 
-	if (command[0] == NULL) {
-		if (p->reply != NULL || p->marker != NULL || p->save != NULL ||
-		    p->load != NULL || p->query != NULL || p->limit != NULL ||
-		    p->one_shot)
+	if (command[0] == nullptr) {
+		if (p->reply != nullptr || p->marker != nullptr ||
+		    p->save != nullptr || p->load != nullptr ||
+		    p->query != nullptr || p->limit != nullptr || p->one_shot)
 			cmd_usage(c, "--reply, --marker, --one-shot, --save, "
 				     "--load, --limit and --query are for a "
 				     "program: raft-node serve ... -- PROGRAM");
@@ -119,12 +120,12 @@ program_parse(const struct cmd *c, const struct program_options *p,
 				  ? "; for the one in this directory, put ./ "
 				    "before it"
 				  : "");
-	if (p->limit != NULL)
+	if (p->limit != nullptr)
 		program.limit_ms = cmd_duration_ms(c, "--limit", p->limit);
 	/* These paths live as long as the process. */
-	for (i = 1; command[i] != NULL; i++) {
+	for (i = 1; command[i] != nullptr; i++) {
 		if (is_text_here(command[i]) &&
-		    getcwd(path, sizeof path) != NULL &&
+		    getcwd(path, sizeof path) != nullptr &&
 		    asprintf(&command[i], "%s/%s", path, command[i]) < 0)
 			abort();
 	}

@@ -8,7 +8,7 @@
 #include "raftkit_machine.h"
 #include "shared/cmd.h"
 
-/* The options for a struct rk_program; NULL: not given. */
+/* The options for a struct rk_program; null: not given. */
 struct program_options {
 	const char *reply; /* line, marker or none. */
 	const char *marker, *save, *load, *query, *limit;

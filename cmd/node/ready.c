@@ -21,7 +21,7 @@ relay(void *arg)
 		(void)!write(r->to, line, (size_t)len);
 		close(r->to);
 	}
-	return NULL;
+	return nullptr;
 }
 
 int
@@ -47,5 +47,5 @@ void
 ready_end(struct ready *r)
 {
 	if (r->from >= 0)
-		pthread_join(r->thread, NULL);
+		pthread_join(r->thread, nullptr);
 }

@@ -50,7 +50,7 @@ poll_member(struct rk_client *client, rk_id id, struct watch *w,
 	    struct rk_error *err)
 {
 	struct rk_cluster_status *status;
-	const struct rk_member_status *m = NULL;
+	const struct rk_member_status *m = nullptr;
 	bool has_leader = false;
 	enum rk_code rc = RK_OK;
 	size_t i;
@@ -66,8 +66,9 @@ poll_member(struct rk_client *client, rk_id id, struct watch *w,
 			      status->members[i].reachable &&
 			      !status->members[i].indirect;
 	}
-	if (m == NULL)
-		rc = cmd_error(err, RK_ABSENT, NULL, "no member %" PRIu64, id);
+	if (m == nullptr)
+		rc = cmd_error(err, RK_ABSENT, nullptr, "no member %" PRIu64,
+			       id);
 	else if (m->reachable && !m->indirect)
 		rc = cmd_error(err, RK_REJECTED, "stop it first",
 			       "--replace: member %" PRIu64 " is up, at %s", id,
@@ -132,9 +133,9 @@ replace_member(const struct cmd *c, const struct rk_member *member,
 	enum rk_code rc;
 	rk_id id;
 
-	if (old == NULL)
+	if (old == nullptr)
 		return RK_OK;
-	if (member->join == NULL)
+	if (member->join == nullptr)
 		cmd_usage(c, "--replace is for a member with --join");
 	id = cmd_number(c, "--replace", old, 1, CMD_NUMBER_MAX);
 	if (has_member(member->dir))

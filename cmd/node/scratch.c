@@ -28,7 +28,7 @@ remove_tree(int parent, const char *name, dev_t device)
 {
 	const struct dirent *entry;
 	struct stat st;
-	DIR *dir = NULL;
+	DIR *dir = nullptr;
 	int fd;
 
 	if (unlinkat(parent, name, 0) == 0)
@@ -36,12 +36,12 @@ remove_tree(int parent, const char *name, dev_t device)
 	fd = openat(parent, name, DIRECTORY_FLAGS);
 	if (fd >= 0 && fstat(fd, &st) == 0 && st.st_dev == device)
 		dir = fdopendir(fd);
-	while (dir != NULL && (entry = readdir(dir)) != NULL) {
+	while (dir != nullptr && (entry = readdir(dir)) != nullptr) {
 		if (strcmp(entry->d_name, ".") != 0 &&
 		    strcmp(entry->d_name, "..") != 0)
 			remove_tree(fd, entry->d_name, device);
 	}
-	if (dir != NULL)
+	if (dir != nullptr)
 		closedir(dir);
 	else if (fd >= 0)
 		close(fd);
@@ -86,9 +86,9 @@ remove_abandoned(const char *parent)
 	const struct dirent *entry;
 	char path[SCRATCH_BYTES];
 
-	if (dir == NULL)
+	if (dir == nullptr)
 		return;
-	while ((entry = readdir(dir)) != NULL) {
+	while ((entry = readdir(dir)) != nullptr) {
 		if (strncmp(entry->d_name, PREFIX, strlen(PREFIX)) == 0 &&
 		    snprintf(path, sizeof path, "%s/%s", parent,
 			     entry->d_name) < SCRATCH_BYTES)
@@ -103,11 +103,11 @@ scratch_create(const struct cmd *c, char path[SCRATCH_BYTES])
 	const char *parent = getenv("TMPDIR");
 	int fd;
 
-	if (parent == NULL || parent[0] != '/' || strlen(parent) > 100)
+	if (parent == nullptr || parent[0] != '/' || strlen(parent) > 100)
 		parent = "/tmp";
 	remove_abandoned(parent);
 	snprintf(path, SCRATCH_BYTES, "%s/" PREFIX "XXXXXX", parent);
-	if (mkdtemp(path) == NULL || (fd = open_directory(path)) < 0)
+	if (mkdtemp(path) == nullptr || (fd = open_directory(path)) < 0)
 		cmd_usage(c, "%s: %s", path, strerror(errno));
 	/* Without the marker it stays after a kill, but is just as usable. */
 	if (flock(fd, LOCK_EX | LOCK_NB) == 0)

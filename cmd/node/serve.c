@@ -36,11 +36,11 @@ read_status(void *user)
 	while ((n = recv(m->fd, text, sizeof text - 1, MSG_DONTWAIT)) > 0) {
 		text[n] = '\0';
 		status = strstr(text, name);
-		if (status == NULL)
+		if (status == nullptr)
 			continue;
 		status += strlen(name);
 		status[strcspn(status, "\n")] = '\0';
-		if (strstr(text, "X_RAFTKIT_SERVING=1\n") != NULL)
+		if (strstr(text, "X_RAFTKIT_SERVING=1\n") != nullptr)
 			status = "";
 		cmd_progress(m->cmd, "%s", status);
 	}
@@ -55,7 +55,7 @@ show_startup(const struct cmd *c)
 	socklen_t len = sizeof at;
 	char name[sizeof at.sun_path + 1];
 
-	if (getenv("NOTIFY_SOCKET") != NULL || !cmd_progress(c, "Starting"))
+	if (getenv("NOTIFY_SOCKET") != nullptr || !cmd_progress(c, "Starting"))
 		return;
 	manager.cmd = c;
 	manager.fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -89,12 +89,12 @@ serve_run(struct config *c, struct rk_program program)
 				   .program = "raft-node",
 				   .settings = c->settings,
 				   .record = c->record};
-	struct rk_machine *machine = NULL;
+	struct rk_machine *machine = nullptr;
 	struct ready ready;
 	struct rk_error err;
 	enum rk_code rc;
 
-	if (c->join != NULL && (c->cluster != NULL || c->dev))
+	if (c->join != nullptr && (c->cluster != nullptr || c->dev))
 		cmd_usage(&c->cmd,
 			  "--join cannot be used with --members or --dev");
 	if (c->dev) {
@@ -104,13 +104,13 @@ serve_run(struct config *c, struct rk_program program)
 		/* The sockets of this host are for its real cluster. */
 		setenv("RAFT_SOCKET_DIR", "", 1);
 	}
-	if (member.dir == NULL)
+	if (member.dir == nullptr)
 		cmd_usage(&c->cmd, "-D DIR is missing (or use --dev)");
-	if (c->id == NULL && !c->dev)
+	if (c->id == nullptr && !c->dev)
 		cmd_usage(&c->cmd, "--id=N is missing");
-	member.id = cmd_number(&c->cmd, "--id", c->id != NULL ? c->id : "1", 1,
-			       CMD_NUMBER_MAX);
-	if (c->ready_fd != NULL)
+	member.id = cmd_number(&c->cmd, "--id", c->id != nullptr ? c->id : "1",
+			       1, CMD_NUMBER_MAX);
+	if (c->ready_fd != nullptr)
 		member.ready_fd = (int)cmd_number(&c->cmd, "--ready-fd",
 						  c->ready_fd, 3, 65535);
 	if (replace_member(&c->cmd, &member, c->replace, &err))
@@ -119,9 +119,9 @@ serve_run(struct config *c, struct rk_program program)
 	show_startup(&c->cmd);
 	snprintf(program_dir, sizeof program_dir, "%s/program", member.dir);
 	program.dir = program_dir;
-	if (program.command[0] != NULL)
+	if (program.command[0] != nullptr)
 		machine = rk_program_new(&program);
-	rc = c->new_cluster || (c->dev && c->cluster == NULL)
+	rc = c->new_cluster || (c->dev && c->cluster == nullptr)
 		     ? rk_serve_machine_new_cluster(&member, machine, &err)
 		     : rk_serve_machine(&member, machine, &err);
 	ready_end(&ready);

@@ -6,7 +6,7 @@
 #include "shared/cmd.h"
 
 /* Make the programs of all members skip the entry at which they have failed. */
-RK_CHECKED enum rk_code skip_entry(const struct cmd *c, rk_index index,
-				   struct rk_error *err);
+[[nodiscard]] enum rk_code skip_entry(const struct cmd *c, rk_index index,
+				      struct rk_error *err);
 
 #endif /* NODE_SKIP_H */

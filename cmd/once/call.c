@@ -83,7 +83,7 @@ put_record(struct call *c, struct rk_error *err)
 	struct shell *const s = c->shell;
 	const struct store_terms terms = {{
 		{s->duty_key.text, c->duty.index},
-		{c->is_new ? s->pause_key.text : NULL, c->pause},
+		{c->is_new ? s->pause_key.text : nullptr, c->pause},
 	}};
 
 	if (store_put_record(&s->store, c->name, &c->run.record, &terms, err))
@@ -264,7 +264,7 @@ call_main(struct shell *s)
 		return run_overlapping(&c.run);
 	run_unlock(&c.run);
 	if (step == STEP_AHEAD)
-		return notice_refuse(s->cmd, NULL,
+		return notice_refuse(s->cmd, nullptr,
 				     "%s was not run, as this host's clock is "
 				     "ahead of the cluster's",
 				     c.name);

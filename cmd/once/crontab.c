@@ -37,23 +37,25 @@ struct parser {
 enum rk_code
 crontab_load(const char *path, char **text, size_t *len, struct rk_error *err)
 {
-	FILE *const file = path != NULL
+	FILE *const file = path != nullptr
 				   ? fopen(path, "re")
 				   : popen("exec crontab -l 2>/dev/null", "re");
-	struct bytes all = {.data = NULL};
+	struct bytes all = {};
 	enum rk_code rc = RK_OK;
 
-	if (file == NULL)
-		return cmd_error(err, RK_FAILED, NULL, "%s", strerror(errno));
+	if (file == nullptr)
+		return cmd_error(err, RK_FAILED, nullptr, "%s",
+				 strerror(errno));
 	while (!feof(file) && !ferror(file) && all.len <= CRONTAB_BYTES_MOST)
 		all.len += fread(bytes_reserve(&all, BUFSIZ), 1, BUFSIZ, file);
 	if (ferror(file))
-		rc = cmd_error(err, RK_FAILED, NULL, "%s", strerror(errno));
+		rc = cmd_error(err, RK_FAILED, nullptr, "%s", strerror(errno));
 	else if (all.len > CRONTAB_BYTES_MOST)
-		rc = cmd_error(err, RK_FAILED, NULL,
+		rc = cmd_error(err, RK_FAILED, nullptr,
 			       "it is larger than 16 MiB");
-	if ((path != NULL ? fclose(file) : pclose(file)) != 0 && !rc)
-		rc = cmd_error(err, RK_FAILED, NULL, "crontab -l has failed");
+	if ((path != nullptr ? fclose(file) : pclose(file)) != 0 && !rc)
+		rc = cmd_error(err, RK_FAILED, nullptr,
+			       "crontab -l has failed");
 	*len = all.len;
 	bytes_append_char(&all, '\0');
 	if (rc)
@@ -68,7 +70,7 @@ __attribute__((format(printf, 4, 5))) static void
 add_fault(struct crontab *t, enum fault_reach reach, unsigned number,
 	  const char *format, ...)
 {
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	va_list args;
 
 	va_start(args, format);
@@ -110,7 +112,7 @@ crontab_refusal(const struct crontab *t, const struct crontab_line *line)
 						     f->number == line->number)
 			return f;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* ---- variables ---- */
@@ -125,7 +127,7 @@ static bool
 is_program(const char *path, size_t len)
 {
 	const char *const slash = memrchr(path, '/', len);
-	const char *const file = slash != NULL ? slash + 1 : path;
+	const char *const file = slash != nullptr ? slash + 1 : path;
 
 	return path + len - file == strlen(PROGRAM) &&
 	       memcmp(file, PROGRAM, strlen(PROGRAM)) == 0;
@@ -134,7 +136,7 @@ is_program(const char *path, size_t len)
 bool
 crontab_is_our_shell(const char *shell)
 {
-	return shell != NULL && is_program(shell, strlen(shell));
+	return shell != nullptr && is_program(shell, strlen(shell));
 }
 
 /* Remove the spaces at the end of a value, and then a pair of quotes. */
@@ -143,7 +145,7 @@ trim_value(char *value)
 {
 	size_t len = strlen(value);
 
-	while (len > 0 && strchr(SPACES, value[len - 1]) != NULL)
+	while (len > 0 && strchr(SPACES, value[len - 1]) != nullptr)
 		value[--len] = '\0';
 	if (len < 2 || !is_quote(value[0]) || value[len - 1] != value[0])
 		return value;
@@ -161,7 +163,7 @@ split_variable(char *text, struct crontab_variable *v, bool *has_value)
 	char *const name = text + is_quoted;
 	char *const name_end =
 		name + strcspn(name, is_quoted ? stops : SPACES "=");
-	char *value = name_end + is_quoted, *end = NULL;
+	char *value = name_end + is_quoted, *end = nullptr;
 
 	if (is_quoted && *name_end != text[0])
 		return false;
@@ -172,7 +174,7 @@ split_variable(char *text, struct crontab_variable *v, bool *has_value)
 	*has_value = *value != '\0';
 	if (is_quote(*value)) {
 		end = strchr(value + 1, *value);
-		if (end == NULL || end[1 + strspn(end + 1, SPACES)] != '\0')
+		if (end == nullptr || end[1 + strspn(end + 1, SPACES)] != '\0')
 			return false;
 		value++;
 		*end = '\0';
@@ -227,7 +229,7 @@ crontab_variable(const struct crontab *t, const struct crontab_line *line,
 		if (strcmp(t->variables[i].name, name) == 0)
 			return t->variables[i].value;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* ---- lines ---- */
@@ -254,9 +256,9 @@ crontab_is_duty_command(const char *command)
 	const size_t len = strcspn(command, BLANKS);
 	const char *const option = strstr(command + len, "--crontab");
 
-	return is_program(command, len) && option != NULL &&
-	       strchr(BLANKS, option[-1]) != NULL &&
-	       strchr(SPACES "=", option[strlen("--crontab")]) != NULL;
+	return is_program(command, len) && option != nullptr &&
+	       strchr(BLANKS, option[-1]) != nullptr &&
+	       strchr(SPACES "=", option[strlen("--crontab")]) != nullptr;
 }
 
 static enum line_kind
@@ -298,7 +300,7 @@ read_line(const struct parser *p, char *text, bool has_newline)
 	struct rk_error err;
 
 	line.times = cut_words(&text, text[0] == '@' ? 1 : 5);
-	line.user = p->user != NULL ? p->user : cut_words(&text, 1);
+	line.user = p->user != nullptr ? p->user : cut_words(&text, 1);
 	line.text = text;
 	line.command = line_command(text);
 	line.kind = kind_of(p, &line);
@@ -337,17 +339,17 @@ read_lines(struct parser *p, char *text, const char *end)
 		char *const first = text + strspn(text, BLANKS);
 
 		p->number++;
-		if (newline != NULL)
+		if (newline != nullptr)
 			*newline = '\0';
 		if (*first == '\0' || *first == '#')
 			; /* A blank line, or a comment. */
 		else if (!read_variable(p, first))
-			read_line(p, first, newline != NULL);
-		else if (newline == NULL)
+			read_line(p, first, newline != nullptr);
+		else if (newline == nullptr)
 			add_fault(p->t, FAULT_REMARK, p->number,
 				  "line %u: the newline at its end is missing",
 				  p->number);
-		if (newline == NULL)
+		if (newline == nullptr)
 			return;
 		text = newline + 1;
 	}
@@ -356,17 +358,17 @@ read_lines(struct parser *p, char *text, const char *end)
 /* ---- the line with --crontab ---- */
 
 /* The value if `*word` is this option, with = or with the next word of `*rest`;
- * or NULL. */
+ * or null. */
 static const char *
 value_of(const char *option, const char *word, char **rest)
 {
 	const size_t len = strlen(option);
 
 	if (strncmp(word, option, len) != 0)
-		return NULL;
+		return nullptr;
 	if (word[len] == '=')
 		return word + len + 1;
-	return word[len] == '\0' ? cut_words(rest, 1) : NULL;
+	return word[len] == '\0' ? cut_words(rest, 1) : nullptr;
 }
 
 static enum rk_code
@@ -377,24 +379,24 @@ read_duty_word(struct crontab *t, char **rest, struct rk_error *err)
 
 	if (strcmp(word, "--message") == 0) {
 		t->stores_message = true;
-	} else if ((value = value_of("--crontab", word, rest)) != NULL) {
+	} else if ((value = value_of("--crontab", word, rest)) != nullptr) {
 		if (!line_is_name(value, strlen(value)) || value[0] == '-')
-			return cmd_error(err, RK_USAGE, NULL,
+			return cmd_error(err, RK_USAGE, nullptr,
 					 "--crontab needs a name of up to %d "
 					 "letters, digits and ._-",
 					 LINE_WORD_BYTES);
 		snprintf(t->name, sizeof t->name, "%s", value);
-	} else if ((value = value_of("--zone", word, rest)) != NULL) {
+	} else if ((value = value_of("--zone", word, rest)) != nullptr) {
 		snprintf(t->zone, sizeof t->zone, "%s", value);
 		return zone_check(t->zone, err);
-	} else if ((value = value_of("--grace", word, rest)) != NULL) {
+	} else if ((value = value_of("--grace", word, rest)) != nullptr) {
 		if (rk_quantity_read(RK_DURATION, value, &t->grace_ms, err))
 			return err->code;
 		if (t->grace_ms < MINUTE_MS || t->grace_ms > GRACE_MOST_MS)
-			return cmd_error(err, RK_USAGE, NULL,
+			return cmd_error(err, RK_USAGE, nullptr,
 					 "--grace is not between 1m and 7d");
 	} else {
-		return cmd_error(err, RK_USAGE, NULL,
+		return cmd_error(err, RK_USAGE, nullptr,
 				 "--crontab takes only a name, --grace, --zone "
 				 "and --message, not \"%.40s\"",
 				 word);
@@ -426,12 +428,12 @@ static void
 find_duty(struct crontab *t)
 {
 	for (size_t i = 0; i < t->line_count; i++) {
-		if (t->lines[i].kind == LINE_DUTY && t->duty != NULL)
+		if (t->lines[i].kind == LINE_DUTY && t->duty != nullptr)
 			spoil(t, &t->lines[i], "it is a second --crontab line");
 		else if (t->lines[i].kind == LINE_DUTY)
 			read_duty(t, &t->lines[i]);
 	}
-	if (t->duty == NULL)
+	if (t->duty == nullptr)
 		add_fault(t, FAULT_FILE, 0, "it has no --crontab line");
 }
 
@@ -462,12 +464,12 @@ check_zone(struct crontab *t)
 static void
 name_line(struct crontab *t, struct crontab_line *line)
 {
-	struct bytes key = {.data = NULL};
+	struct bytes key = {};
 	char name[LINE_NAME_BYTES];
 	struct rk_error ignored;
 
-	if (line_given_name(line->command) == NULL &&
-	    strcasestr(line->text, "# job:") != NULL)
+	if (line_given_name(line->command) == nullptr &&
+	    strcasestr(line->text, "# job:") != nullptr)
 		add_fault(t, FAULT_REMARK, line->number,
 			  "line %u: its name is not used; write `# job: NAME` "
 			  "before any %%, with one word of letters, digits and "
@@ -476,7 +478,7 @@ name_line(struct crontab *t, struct crontab_line *line)
 	line_name(line->user, line->command, name);
 	bytes_printf(&key, KEY_RUNNING "%s/%s/%s%c", t->name, line->user, name,
 		     '\0');
-	if (strchr(line->user, '/') != NULL ||
+	if (strchr(line->user, '/') != nullptr ||
 	    rk_key_check((char *)key.data, &ignored))
 		spoil(t, line, "the user's name cannot be a part of a key");
 	else
@@ -551,7 +553,7 @@ make_jobs(struct crontab *t)
 	for (size_t i = 0; i < t->line_count; i++) {
 		if (t->lines[i].kind == LINE_JOB)
 			name_line(t, &t->lines[i]);
-		if (t->lines[i].name != NULL)
+		if (t->lines[i].name != nullptr)
 			lines[count++] = &t->lines[i];
 	}
 	qsort(lines, count, sizeof *lines, compare_lines);
@@ -577,7 +579,7 @@ crontab_find_job(const struct crontab *t, const char *name)
 {
 	return t->job_count > 0 ? bsearch(name, t->jobs, t->job_count,
 					  sizeof *t->jobs, compare_job)
-				: NULL;
+				: nullptr;
 }
 
 /* Of several lines with one command, cron has called the one that was scheduled
@@ -586,7 +588,7 @@ const struct crontab_line *
 crontab_find_line(const struct crontab *t, const char *user,
 		  const char *command, uint64_t now_ms)
 {
-	const struct crontab_line *best = NULL;
+	const struct crontab_line *best = nullptr;
 	enum line_form best_form = FORM_BUSYBOX;
 	uint64_t best_ms = 0;
 
@@ -604,7 +606,7 @@ crontab_find_line(const struct crontab *t, const char *user,
 		slot_ms = line->has_schedule
 				  ? schedule_last_ms(&line->schedule, now_ms)
 				  : 0;
-		if (best == NULL || form > best_form || slot_ms > best_ms) {
+		if (best == nullptr || form > best_form || slot_ms > best_ms) {
 			best = line;
 			best_form = form;
 			best_ms = slot_ms;
@@ -662,5 +664,5 @@ crontab_close(struct crontab *t)
 	mem_free(t->faults);
 	mem_free(t->schedules);
 	mem_free(t->text);
-	*t = (struct crontab){.text = NULL};
+	*t = (struct crontab){};
 }

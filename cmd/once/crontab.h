@@ -37,7 +37,7 @@ struct crontab_line {
 	char *command;     /* From line_command(). */
 	const char *shell; /* The last SHELL above it that is not raft-once. */
 	size_t variable_count; /* How many of the variables are above it. */
-	char *name;            /* Of its job: CRONTAB/USER/NAME; or NULL. */
+	char *name;            /* Of its job: CRONTAB/USER/NAME; or null. */
 	bool is_faulty;        /* Its calls are refused. */
 };
 
@@ -76,7 +76,7 @@ struct crontab {
 	size_t line_cap, variable_cap, fault_cap;
 	struct schedule *schedules; /* Those of the jobs. */
 
-	/* The line with --crontab, or NULL; and what it says. */
+	/* The line with --crontab, or null; and what it says. */
 	const struct crontab_line *duty;
 	char name[LINE_WORD_BYTES + 1];
 	char zone[LINE_WORD_BYTES + 1]; /* "": that of the host. */
@@ -84,14 +84,14 @@ struct crontab {
 	bool stores_message;
 };
 
-/* Read the file `path`, or with NULL the output of `crontab -l`, and end it
+/* Read the file `path`, or with null the output of `crontab -l`, and end it
  * with a NUL that `len` does not count. The caller frees `*text` with
  * mem_free(). */
-RK_CHECKED enum rk_code crontab_load(const char *path, char **text, size_t *len,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code crontab_load(const char *path, char **text,
+					size_t *len, struct rk_error *err);
 
 /* Parse and take such a text. `user` is the owner of a crontab without users,
- * and otherwise NULL; it and `source` must outlast `t`. */
+ * and otherwise null; it and `source` must outlast `t`. */
 void crontab_parse(struct crontab *t, const char *source, const char *user,
 		   char *text, size_t len);
 void crontab_close(struct crontab *t);
@@ -99,25 +99,25 @@ void crontab_close(struct crontab *t);
 /* Whether `command` is that of a line with --crontab. */
 bool crontab_is_duty_command(const char *command);
 
-/* Whether `shell`, which may be NULL, is the path of raft-once. */
+/* Whether `shell`, which may be null, is the path of raft-once. */
 bool crontab_is_our_shell(const char *shell);
 
-/* The value of a variable for a line; or NULL. */
+/* The value of a variable for a line; or null. */
 const char *crontab_variable(const struct crontab *t,
 			     const struct crontab_line *line, const char *name);
 
 /* The shared line for which cron has called `raft-once -c command` at `now_ms`;
- * or NULL. */
+ * or null. */
 const struct crontab_line *crontab_find_line(const struct crontab *t,
 					     const char *user,
 					     const char *command,
 					     uint64_t now_ms);
 
-/* NULL: there is no such job. */
+/* Null: there is no such job. */
 const struct crontab_job *crontab_find_job(const struct crontab *t,
 					   const char *name);
 
-/* The first fault that refuses the calls of this line; or NULL. */
+/* The first fault that refuses the calls of this line; or null. */
 const struct crontab_fault *crontab_refusal(const struct crontab *t,
 					    const struct crontab_line *line);
 

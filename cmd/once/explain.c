@@ -65,7 +65,7 @@ is_installed(const char *path)
 {
 	char real[PATH_MAX];
 
-	return realpath(path, real) != NULL &&
+	return realpath(path, real) != nullptr &&
 	       strncmp(real, "/etc/cron", strlen("/etc/cron")) == 0;
 }
 
@@ -74,12 +74,13 @@ is_installed(const char *path)
 static void
 parse(struct explanation *e, char *text, size_t len)
 {
-	const char *const source = e->path != NULL ? e->path : "crontab -l";
+	const char *const source = e->path != nullptr ? e->path : "crontab -l";
 	struct crontab *const t = &e->crontab;
 
-	crontab_parse(t, source, NULL, mem_dup(text, len + 1), len);
-	e->has_users = e->path != NULL && (t->duty != NULL || sets_file(t) ||
-					   is_installed(e->path));
+	crontab_parse(t, source, nullptr, mem_dup(text, len + 1), len);
+	e->has_users =
+		e->path != nullptr &&
+		(t->duty != nullptr || sets_file(t) || is_installed(e->path));
 	if (e->has_users) {
 		mem_free(text);
 		return;
@@ -101,19 +102,20 @@ add_row(struct table *table, const struct crontab_line *line)
 
 	if (next_ms != 0)
 		next = zone_date(date, next_ms);
-	table_number(table, NULL, "LINE", 1, line->number);
-	table_text(table, NULL, "JOB", -1, line->name);
-	table_text(table, NULL, "RUNS ON", -1, hosts);
-	table_text(table, NULL, "NEXT", -1, line->is_faulty ? NULL : next);
+	table_number(table, nullptr, "LINE", 1, line->number);
+	table_text(table, nullptr, "JOB", -1, line->name);
+	table_text(table, nullptr, "RUNS ON", -1, hosts);
+	table_text(table, nullptr, "NEXT", -1,
+		   line->is_faulty ? nullptr : next);
 	table_end_row(table);
 }
 
 static void
 show_lines(const struct crontab *t)
 {
-	struct table table = {.is_json = false};
+	struct table table = {};
 
-	zone_enter(t->zone[0] != '\0' ? t->zone : NULL);
+	zone_enter(t->zone[0] != '\0' ? t->zone : nullptr);
 	for (size_t i = 0; i < t->line_count; i++) {
 		if (t->lines[i].kind != LINE_DUTY)
 			add_row(&table, &t->lines[i]);
@@ -138,7 +140,7 @@ check_variable(struct explanation *e, const struct crontab_line *line)
 {
 	const char *const file =
 		crontab_variable(&e->crontab, line, CRONTAB_VARIABLE);
-	const bool is_set = file != NULL && file[0] != '\0';
+	const bool is_set = file != nullptr && file[0] != '\0';
 
 	if (!e->has_users && is_set)
 		complain(
@@ -166,7 +168,7 @@ check_reboot(struct explanation *e, const struct crontab_line *line)
 	const struct crontab_line *const found = crontab_find_line(
 		&e->crontab, line->user, line->command, clock_wall_ms());
 
-	if (found != NULL && found->kind == LINE_JOB)
+	if (found != nullptr && found->kind == LINE_JOB)
 		complain(e,
 			 "line %u: @reboot has the command of line %u, and "
 			 "will be skipped; end one of them with a comment",
@@ -189,7 +191,7 @@ check_lines(struct explanation *e)
 		if (line->kind == LINE_REBOOT)
 			check_reboot(e, line);
 	}
-	if (t->duty != NULL) {
+	if (t->duty != nullptr) {
 		const char *const shell = crontab_variable(t, t->duty, "SHELL");
 
 		if (shell[0] != '/' || !path_exists(shell))
@@ -210,15 +212,15 @@ check_intent(const struct explanation *e)
 	const struct crontab_line *const last = &t->lines[t->line_count - 1];
 	uint64_t own_zone;
 
-	if (crontab_variable(t, t->duty, "MAILTO") == NULL &&
-	    crontab_variable(t, last, "MAILTO") != NULL)
+	if (crontab_variable(t, t->duty, "MAILTO") == nullptr &&
+	    crontab_variable(t, last, "MAILTO") != nullptr)
 		cmd_note(e->cmd,
 			 "%s: missed runs are mailed to %s, as MAILTO is set "
 			 "only below line %u",
 			 t->source, t->duty->user, t->duty->number);
-	zone_enter(NULL);
+	zone_enter(nullptr);
 	own_zone = zone_hash();
-	zone_enter(t->zone[0] != '\0' ? t->zone : NULL);
+	zone_enter(t->zone[0] != '\0' ? t->zone : nullptr);
 	if (zone_hash() != own_zone)
 		cmd_note(e->cmd,
 			 "%s: %s is not this host's time zone; unless cron "
@@ -281,7 +283,7 @@ probe(struct explanation *e, const struct crontab_line *line,
 {
 	const char *const file =
 		crontab_variable(&e->crontab, line, CRONTAB_VARIABLE);
-	const bool has_file = file != NULL && path_exists(file);
+	const bool has_file = file != nullptr && path_exists(file);
 	struct rk_error err;
 	enum rk_code rc;
 
@@ -356,7 +358,7 @@ check_users(struct explanation *e)
 		if (line->is_faulty || is_checked(t, line))
 			continue;
 		user = getpwnam(line->user);
-		if (user == NULL)
+		if (user == nullptr)
 			complain(e, "line %u: this host has no user \"%.40s\"",
 				 line->number, line->user);
 		else if (line->kind != LINE_LOCAL && t->name[0] != '\0')
@@ -374,13 +376,13 @@ explain_main(struct cmd *c, const char *path)
 
 	if (crontab_load(path, &text, &len, &err)) {
 		cmd_warn(c, "cannot read %s: %s",
-			 path != NULL ? path : "your crontab", err.text);
+			 path != nullptr ? path : "your crontab", err.text);
 		return RK_FAILED;
 	}
 	parse(&e, text, len);
 	show_lines(&e.crontab);
 	check_lines(&e);
-	if (e.crontab.duty != NULL)
+	if (e.crontab.duty != nullptr)
 		check_intent(&e);
 	check_users(&e);
 	crontab_close(&e.crontab);

@@ -6,7 +6,7 @@
 
 #include "shared/cmd.h"
 
-/* `path` is NULL for the user's own crontab. Returns the exit status. */
+/* `path` is null for the user's own crontab. Returns the exit status. */
 int explain_main(struct cmd *c, const char *path);
 
 #endif /* ONCE_EXPLAIN_H */

@@ -38,7 +38,7 @@ static enum rk_code
 load(struct cmd *c, struct store *s, struct store_jobs *jobs,
      struct rk_error *err)
 {
-	*jobs = (struct store_jobs){.rows = NULL};
+	*jobs = (struct store_jobs){};
 	if (store_open(s, c, 0, err))
 		return err->code;
 	return store_list(s, "", jobs, err);
@@ -204,7 +204,7 @@ add_time(struct table *t, const char *name, const char *heading,
 		timestamp_format(time_ms, text);
 	else
 		zone_date(text, time_ms);
-	table_text(t, name, heading, -1, time_ms != 0 ? text : NULL);
+	table_text(t, name, heading, -1, time_ms != 0 ? text : nullptr);
 }
 
 /* A number that may be null. */
@@ -215,7 +215,7 @@ add_number(struct table *t, const char *name, const char *heading,
 	if (is_known)
 		table_number(t, name, heading, 1, number);
 	else
-		table_text(t, name, heading, 1, NULL);
+		table_text(t, name, heading, 1, nullptr);
 }
 
 /* The period in the largest unit that divides it, as for --every. */
@@ -236,8 +236,8 @@ add_period(struct table *t, uint64_t every_ms)
 	while (every_ms % u->ms != 0)
 		u++;
 	snprintf(text, sizeof text, "%" PRIu64 "%s", every_ms / u->ms, u->name);
-	table_text(t, NULL, "EVERY", 1, every_ms != 0 ? text : NULL);
-	add_number(t, "every_ms", NULL, every_ms != 0, every_ms);
+	table_text(t, nullptr, "EVERY", 1, every_ms != 0 ? text : nullptr);
+	add_number(t, "every_ms", nullptr, every_ms != 0, every_ms);
 }
 
 /* The end of a row. Without schedules, the table has no column for them. */
@@ -255,13 +255,14 @@ add_remarks(struct table *t, const struct store_job *job, uint64_t now_ms)
 			 zone_date(until, paused_ms),
 			 is_overdue ? ", overdue" : "");
 	table_bool(t, "overdue", is_overdue);
-	table_text(t, "cron", NULL, 0, r->cron[0] != '\0' ? r->cron : NULL);
-	add_time(t, "missed", NULL, r->missed_ms);
-	add_time(t, "paused", NULL, paused_ms);
-	table_text(t, "message", NULL, 0,
-		   r->message[0] != '\0' ? r->message : NULL);
-	table_text(t, NULL, "CRON", 0, r->cron);
-	table_text(t, NULL, "", 0,
+	table_text(t, "cron", nullptr, 0,
+		   r->cron[0] != '\0' ? r->cron : nullptr);
+	add_time(t, "missed", nullptr, r->missed_ms);
+	add_time(t, "paused", nullptr, paused_ms);
+	table_text(t, "message", nullptr, 0,
+		   r->message[0] != '\0' ? r->message : nullptr);
+	table_text(t, nullptr, "CRON", 0, r->cron);
+	table_text(t, nullptr, "", 0,
 		   is_overdue && paused_ms == 0 ? "overdue" : remark);
 }
 
@@ -273,13 +274,13 @@ add_row(struct table *t, const struct store_job *job, uint64_t now_ms)
 
 	table_text(t, "name", "JOB", -1, job->name);
 	table_text(t, "state", "STATE", -1, state_of(job));
-	table_text(t, "host", "HOST", -1, has_run ? r->host : NULL);
+	table_text(t, "host", "HOST", -1, has_run ? r->host : nullptr);
 	add_number(t, "status", "STATUS", has_run && r->state != RUN_BEGAN,
 		   (uint8_t)r->status);
-	add_number(t, "try", NULL, has_run, r->try);
-	add_time(t, "since", NULL, r->since_ms);
+	add_number(t, "try", nullptr, has_run, r->try);
+	add_time(t, "since", nullptr, r->since_ms);
 	add_time(t, "began", "BEGAN", run_record_began_ms(r));
-	add_time(t, "changed", NULL, r->changed_ms);
+	add_time(t, "changed", nullptr, r->changed_ms);
 	add_period(t, r->every_ms);
 	add_time(t, "succeeded", "SUCCEEDED", r->ok_ms);
 	add_time(t, "due", "DUE", r->due_ms);
@@ -313,7 +314,7 @@ int
 jobs_list(struct cmd *c)
 {
 	static const char *const optional[] = {
-		"SUCCEEDED", "CRON", "EVERY", "STATUS", "DUE", "HOST", NULL};
+		"SUCCEEDED", "CRON", "EVERY", "STATUS", "DUE", "HOST", nullptr};
 	struct table t = {.is_json = c->json,
 			  .terminal_width = cmd_terminal_width(),
 			  .optional = optional};
@@ -521,7 +522,7 @@ jobs_check(struct cmd *c, const char *name, uint64_t within_ms)
 	job = store_find(&j, name);
 	if (rc)
 		status = print_verdict(VERDICT_UNKNOWN, name, err.text);
-	else if (job == NULL)
+	else if (job == nullptr)
 		status = print_verdict(VERDICT_CRITICAL, name,
 				       "no run is recorded");
 	else
@@ -549,7 +550,7 @@ remove_foreign_lock(struct rk_client *client, const char *name)
 	    lock.ttl_ms != 0)
 		return;
 	snprintf(only_if, sizeof only_if, "%" PRIu64, lock.index);
-	(void)!rk_client_key_delete(client, &keyed, NULL, &ignored);
+	(void)!rk_client_key_delete(client, &keyed, nullptr, &ignored);
 }
 
 static enum rk_code
@@ -596,7 +597,7 @@ remove_crontab(struct store *s, const char *name, const struct store_jobs *jobs,
 			"a host is on duty for the crontab %s", name);
 	if (store_get(s, pause.text, &value, err) ||
 	    (value.index != 0 &&
-	     store_delete(s, pause.text, value.index, NULL, err)))
+	     store_delete(s, pause.text, value.index, nullptr, err)))
 		return err->code;
 	for (size_t i = 0; i < jobs->count; i++) {
 		if (remove_job(s->client, jobs->rows[i].name, err))
@@ -608,15 +609,16 @@ remove_crontab(struct store *s, const char *name, const struct store_jobs *jobs,
 int
 jobs_remove(const struct cmd *c, const char *name)
 {
-	struct store_jobs jobs = {.rows = NULL};
+	struct store_jobs jobs = {};
 	struct rk_error err, ignored;
-	struct store s = {.client = NULL};
+	struct store s = {};
 	enum rk_code rc;
 
 	jobs_check_name(c, name);
 	s.client = cmd_client(c);
 	rc = remove_job(s.client, name, &err);
-	if ((rc == RK_ABSENT || rc == RK_DENIED) && strchr(name, '/') == NULL &&
+	if ((rc == RK_ABSENT || rc == RK_DENIED) &&
+	    strchr(name, '/') == nullptr &&
 	    jobs_of_crontab(&s, name, &jobs, &ignored) == RK_OK &&
 	    jobs.count > 0)
 		rc = remove_crontab(&s, name, &jobs, &err);

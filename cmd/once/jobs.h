@@ -39,9 +39,9 @@ void jobs_check_name(const struct cmd *c, const char *name);
 
 /* Read the jobs of the crontab `name`. The caller frees the rows in any case.
  */
-RK_CHECKED enum rk_code jobs_of_crontab(struct store *s, const char *name,
-					struct store_jobs *jobs,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code jobs_of_crontab(struct store *s, const char *name,
+					   struct store_jobs *jobs,
+					   struct rk_error *err);
 
 /* --list, --check and --remove; each returns the exit status. `within_ms` is
  * the longest time since a success; 0: use the job's own schedule. */

@@ -83,16 +83,16 @@ check_fit(const struct shell *s, const struct shell_duty *d,
 
 	if (shell_ahead_ms(s) != 0)
 		return cmd_error(
-			err, RK_REJECTED, NULL,
+			err, RK_REJECTED, nullptr,
 			"this host's clock is %s ahead of the cluster's",
 			age_format(shell_ahead_ms(s), age));
 	if (is_this_host && !d->is_own)
-		return cmd_error(err, RK_REJECTED, NULL,
+		return cmd_error(err, RK_REJECTED, nullptr,
 				 "another crontab of this host has the name %s",
 				 s->crontab.name);
 	if (d->index != 0 && !d->is_valid)
 		return cmd_error(
-			err, RK_REJECTED, NULL,
+			err, RK_REJECTED, nullptr,
 			"another program holds the lock %s" KEY_DUTY_END,
 			s->crontab.name);
 	return RK_OK;
@@ -105,8 +105,8 @@ decline(struct shell *s, const struct shell_duty *d, const struct rk_error *why)
 	struct rk_error ignored;
 
 	if (d->is_own)
-		(void)!store_delete(&s->store, s->duty_key.text, d->index, NULL,
-				    &ignored);
+		(void)!store_delete(&s->store, s->duty_key.text, d->index,
+				    nullptr, &ignored);
 	return notice_refuse(s->cmd, &n, "%s: %s\n  this host takes no duty",
 			     s->crontab.source, why->text);
 }
@@ -160,7 +160,7 @@ put_duty(struct shell *s, const struct shell_duty *d, struct rk_error *err)
 	rk_index index = d->index;
 
 	duty_format(&s->own, value);
-	return store_put(&s->store, s->duty_key.text, value, LEASE_MS, NULL,
+	return store_put(&s->store, s->duty_key.text, value, LEASE_MS, nullptr,
 			 &index, err);
 }
 

@@ -21,7 +21,7 @@
 static size_t
 trimmed_len(const char *text, size_t len)
 {
-	while (len > 0 && strchr(BLANKS, text[len - 1]) != NULL)
+	while (len > 0 && strchr(BLANKS, text[len - 1]) != nullptr)
 		len--;
 	return len;
 }
@@ -35,7 +35,7 @@ cut_at_percent(const char *text, const char *escapable)
 
 	for (; *text != '\0' && *text != '%'; text++) {
 		if (text[0] == '\\' && text[1] != '\0' &&
-		    strchr(escapable, *++text) == NULL)
+		    strchr(escapable, *++text) == nullptr)
 			command[len++] = '\\';
 		command[len++] = *text;
 	}
@@ -95,13 +95,13 @@ line_given_name(const char *command)
 {
 	const char *at = strrchr(command, '#');
 
-	if (at == NULL || at == command || strchr(BLANKS, at[-1]) == NULL)
-		return NULL;
+	if (at == nullptr || at == command || strchr(BLANKS, at[-1]) == nullptr)
+		return nullptr;
 	at = skip_blanks(at + 1);
 	if (strncmp(at, "job:", strlen("job:")) != 0)
-		return NULL;
+		return nullptr;
 	at = skip_blanks(at + strlen("job:"));
-	return line_is_name(at, strlen(at)) ? at : NULL;
+	return line_is_name(at, strlen(at)) ? at : nullptr;
 }
 
 /* The next word after the shell's word at `at`. If the word has a substitution
@@ -112,14 +112,14 @@ skip_word(const char *at)
 	char quote = '\0';
 
 	for (; *at != '\0'; at++) {
-		if (quote == '\0' && strchr(BLANKS OPERATORS, *at) != NULL)
+		if (quote == '\0' && strchr(BLANKS OPERATORS, *at) != nullptr)
 			break;
 		if (*at == quote)
 			quote = '\0';
 		else if (quote == '\'')
 			continue;
 		else if (*at == '`' ||
-			 (*at == '$' && strchr("({['", at[1]) != NULL))
+			 (*at == '$' && strchr("({['", at[1]) != nullptr))
 			return "";
 		else if (*at == '\\' && at[1] != '\0')
 			at++;
@@ -151,13 +151,13 @@ line_name(const char *user, const char *command, char name[LINE_NAME_BYTES])
 	const char *const path = find_program(command);
 	const size_t path_len = strcspn(path, BLANKS OPERATORS);
 	const char *const slash = memrchr(path, '/', path_len);
-	const char *const file = slash != NULL ? slash + 1 : path;
+	const char *const file = slash != nullptr ? slash + 1 : path;
 	const size_t len = (size_t)(path + path_len - file);
 	const bool is_plain = strspn(path, NAME_BYTES "/~") == path_len &&
 			      line_is_name(file, len);
-	struct bytes both = {.data = NULL};
+	struct bytes both = {};
 
-	if (given != NULL) {
+	if (given != nullptr) {
 		snprintf(name, LINE_NAME_BYTES, "%s", given);
 		return;
 	}

@@ -24,7 +24,7 @@ char *line_command(const char *text);
  * digits and `._-`, which do not begin with a dot. */
 bool line_is_name(const char *word, size_t len);
 
-/* The NAME if such a command ends with `# job: NAME`; or NULL. */
+/* The NAME if such a command ends with `# job: NAME`; or null. */
 const char *line_given_name(const char *command);
 
 /* Get the last part of the job's name from a result of line_command(). That is

@@ -37,10 +37,10 @@ path_of(const char *topic)
 
 	host_name(host);
 	hash = hash_fnv(hash, host, strlen(host) + 1);
-	if (file != NULL)
+	if (file != nullptr)
 		hash = hash_fnv(hash, file, strlen(file));
 	return path_printf("%s/raft-once-%u-%016" PRIx64,
-			   dir != NULL && dir[0] == '/' ? dir : "/tmp",
+			   dir != nullptr && dir[0] == '/' ? dir : "/tmp",
 			   (unsigned)geteuid(), hash);
 }
 
@@ -95,7 +95,7 @@ int
 notice_refuse(const struct cmd *c, const struct notice *n, const char *format,
 	      ...)
 {
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	va_list args;
 
 	va_start(args, format);
@@ -105,7 +105,7 @@ notice_refuse(const struct cmd *c, const struct notice *n, const char *format,
 	openlog(c->spec->name, LOG_PID, LOG_CRON);
 	syslog(LOG_ERR, "%s", (char *)text.data);
 	closelog();
-	if (n != NULL ? notice_is_due(n) : isatty(STDERR_FILENO))
+	if (n != nullptr ? notice_is_due(n) : isatty(STDERR_FILENO))
 		cmd_warn(c, "%s", (char *)text.data);
 	bytes_close(&text);
 	return CMD_STATUS_FAILED;

@@ -25,7 +25,7 @@ bool notice_is_due(const struct notice *n);
 void notice_clear(const char *topic);
 
 /* Write why a call is refused to syslog, as the host may send no mail. Print
- * it, too, if `n` is due. With NULL for `n`, the --crontab line has the mail.
+ * it, too, if `n` is due. With null for `n`, the --crontab line has the mail.
  * Returns the exit status. */
 int notice_refuse(const struct cmd *c, const struct notice *n,
 		  const char *format, ...)

@@ -32,7 +32,7 @@ pause_job(struct pause *p, const char *name, struct run_record *r,
 
 		if (r->paused_ms != p->until_ms) {
 			r->paused_ms = p->until_ms;
-			rc = store_put_record(&p->store, name, r, NULL, err);
+			rc = store_put_record(&p->store, name, r, nullptr, err);
 		}
 		if (rc != STORE_CHANGED) {
 			p->count += !rc;
@@ -61,11 +61,11 @@ pause_new_jobs(struct pause *p, const char *name, struct rk_error *err)
 			bytes_parse_u64(value.data, value.len, CMD_NUMBER_MAX,
 					&p->earlier_ms);
 		if (!rc && p->until_ms != 0)
-			rc = store_put(&p->store, key.text, text, 0, NULL,
+			rc = store_put(&p->store, key.text, text, 0, nullptr,
 				       &value.index, err);
 		else if (!rc && value.index != 0)
 			rc = store_delete(&p->store, key.text, value.index,
-					  NULL, err);
+					  nullptr, err);
 	} while (rc == STORE_CHANGED);
 	return rc;
 }
@@ -81,7 +81,7 @@ pause_crontab(struct pause *p, const char *name, struct rk_error *err)
 	if (!rc && jobs.count > 0) {
 		rc = pause_new_jobs(p, name, err);
 		mem_free(jobs.rows);
-		jobs.rows = NULL;
+		jobs.rows = nullptr;
 		if (!rc)
 			rc = jobs_of_crontab(&p->store, name, &jobs, err);
 	}
@@ -104,11 +104,11 @@ pause_name(struct pause *p, const char *name, uint64_t duration_ms,
 	   struct rk_error *err)
 {
 	struct rk_key_value ignored;
-	struct run_record r = {.index = 0};
+	struct run_record r = {};
 	/* A client with the pattern NAME/ and a star does not have the job
 	 * NAME. */
 	const enum rk_code rc = store_get_record(&p->store, name, &r, err);
-	const bool may_be_crontab = strchr(name, '/') == NULL;
+	const bool may_be_crontab = strchr(name, '/') == nullptr;
 
 	if (rc &&
 	    (rc != RK_DENIED || !may_be_crontab ||
@@ -127,7 +127,7 @@ pause_name(struct pause *p, const char *name, uint64_t duration_ms,
 		return RK_OK;
 	if (r.index != 0)
 		return cmd_error(
-			err, RK_REJECTED, NULL,
+			err, RK_REJECTED, nullptr,
 			"%s has no schedule; only a job of a crontab or "
 			"with --cron can be paused",
 			name);
@@ -138,7 +138,7 @@ pause_name(struct pause *p, const char *name, uint64_t duration_ms,
 int
 pause_set(struct cmd *c, const char *name, uint64_t duration_ms)
 {
-	struct pause p = {.store.client = NULL};
+	struct pause p = {.store.client = nullptr};
 	char until[ZONE_TEXT_BYTES];
 	struct rk_error err;
 	enum rk_code rc;

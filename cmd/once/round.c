@@ -103,14 +103,14 @@ write_job(struct round *o, const struct timetable *t, bool is_removed,
 	return RK_OK;
 }
 
-/* `known` is the job in the file; NULL: its lines were removed. */
+/* `known` is the job in the file; null: its lines were removed. */
 static enum rk_code
 visit(struct round *o, const struct crontab_job *known, struct store_job *job,
       struct rk_error *err)
 {
 	const struct timetable none = {.grace_ms = o->shell->crontab.grace_ms};
 	const struct timetable *const t =
-		known != NULL ? &known->timetable : &none;
+		known != nullptr ? &known->timetable : &none;
 
 	for (int looks = 0; looks < LOOKS_MOST; looks++) {
 		const struct run_record *const r = &job->record;
@@ -118,9 +118,9 @@ visit(struct round *o, const struct crontab_job *known, struct store_job *job,
 
 		if (t->count == 0 && !run_record_is_of_crontab(r))
 			break;
-		if (known == NULL && r->state == RUN_BEGAN && job->is_locked)
+		if (known == nullptr && r->state == RUN_BEGAN && job->is_locked)
 			break;
-		rc = write_job(o, t, known == NULL, job, err);
+		rc = write_job(o, t, known == nullptr, job, err);
 		if (rc != STORE_CHANGED)
 			return rc;
 		/* A call has come in between. The next round knows its lock. */
@@ -148,9 +148,9 @@ visit_all(struct round *o, const struct store_jobs *stored,
 	for (size_t i = 0; i < t->job_count; i++) {
 		struct store_job job;
 
-		if (store_find(stored, t->jobs[i].name) != NULL)
+		if (store_find(stored, t->jobs[i].name) != nullptr)
 			continue;
-		job = (struct store_job){.is_locked = false};
+		job = (struct store_job){};
 		snprintf(job.name, sizeof job.name, "%s", t->jobs[i].name);
 		if (visit(o, &t->jobs[i], &job, err))
 			return err->code;

@@ -16,7 +16,7 @@
 
 /* `duty` is the entry by which this host has the duty. Each write depends on
  * it. */
-RK_CHECKED enum rk_code round_make(struct shell *s, rk_index duty,
-				   struct rk_error *err);
+[[nodiscard]] enum rk_code round_make(struct shell *s, rk_index duty,
+				      struct rk_error *err);
 
 #endif /* ONCE_ROUND_H */

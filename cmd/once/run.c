@@ -34,7 +34,7 @@ run_lock(struct run *r, struct rk_error *err)
 	char holder[HOLDER_BYTES];
 
 	holder_format_process(holder, r->shell->own.host, getpid());
-	return store_put(&r->shell->store, r->key.text, holder, TTL_MS, NULL,
+	return store_put(&r->shell->store, r->key.text, holder, TTL_MS, nullptr,
 			 &r->lock, err);
 }
 
@@ -45,7 +45,7 @@ run_unlock(struct run *r)
 
 	if (r->lock != 0)
 		(void)!store_delete(&r->shell->store, r->key.text, r->lock,
-				    NULL, &ignored);
+				    nullptr, &ignored);
 	r->lock = 0;
 }
 
@@ -77,13 +77,13 @@ prepare(const struct shell *s, char *words[4])
 	words[0] = getenv("SHELL");
 	words[1] = "-c";
 	words[2] = s->command;
-	words[3] = NULL;
+	words[3] = nullptr;
 }
 
 int
 run_unrecorded(struct shell *s)
 {
-	struct cmd_result result = {.status = 0};
+	struct cmd_result result = {};
 	char *words[4];
 
 	prepare(s, words);
@@ -117,7 +117,7 @@ handle_signals(void (*handler)(int number))
 					 .sa_flags = SA_RESTART};
 
 	for (size_t i = 0; i < LEN(numbers); i++)
-		sigaction(numbers[i], &action, NULL);
+		sigaction(numbers[i], &action, nullptr);
 }
 
 static struct cmd_result
@@ -128,7 +128,7 @@ supervise(struct run *r, struct relay *relay)
 	struct cmd_task task = {.input = -1,
 				.errors = relay_begin(relay),
 				.merges_output = relay->merges_output};
-	struct cmd_result result = {.status = 0};
+	struct cmd_result result = {};
 	char *words[4];
 	sigset_t child;
 	pid_t pid;
@@ -146,9 +146,9 @@ supervise(struct run *r, struct relay *relay)
 	handle_signals(pass_signal);
 	sigemptyset(&child);
 	sigaddset(&child, SIGCHLD);
-	sigprocmask(SIG_BLOCK, &child, NULL);
+	sigprocmask(SIG_BLOCK, &child, nullptr);
 	while (pid != 0 && waitpid(pid, &result.status, WNOHANG) == 0) {
-		if (sigtimedwait(&child, NULL, &pause) < 0 && has_lock)
+		if (sigtimedwait(&child, nullptr, &pause) < 0 && has_lock)
 			keep_lock(r);
 	}
 	command_pid = 0;
@@ -172,7 +172,7 @@ record_end(struct run *r, uint64_t patience_ms)
 	store->end_ms = clock_wall_ms() + patience_ms;
 	for (;;) {
 		run_record_copy_result(&now, own);
-		rc = store_put_record(store, name, &now, NULL, &err);
+		rc = store_put_record(store, name, &now, nullptr, &err);
 		if (rc != STORE_CHANGED)
 			break;
 		rc = store_get_record(store, name, &now, &err);
@@ -216,7 +216,7 @@ note_result(struct run *r, const struct cmd_result *result, struct relay *relay)
 	char how[FAILURE_TEXT_BYTES];
 	struct relay_end output;
 
-	relay_flush(relay, NULL, &output);
+	relay_flush(relay, nullptr, &output);
 	record->status = cmd_job_result_status(result);
 	record->state = record->status == 0 ? RUN_DONE : RUN_FAILED;
 	if (record->state == RUN_DONE)
@@ -247,7 +247,7 @@ run_recorded(struct run *r)
 	uint64_t end_ms;
 
 	if (r->shell->crontab.stores_message && !relay_open(&relay))
-		relay = (struct relay){.socket = 0};
+		relay = (struct relay){};
 	result = supervise(r, &relay);
 	end_ms = r->record.since_ms + (cmd_guard_boot_ms() - began_ms);
 	note_result(r, &result, &relay);
@@ -267,8 +267,7 @@ run_overlapping(struct run *r)
 {
 	struct store *const store = &r->shell->store;
 	const char *const name = r->shell->line->name;
-	const struct cmd_result result =
-		supervise(r, &(struct relay){.socket = 0});
+	const struct cmd_result result = supervise(r, &(struct relay){});
 	const int status = cmd_job_result_status(&result);
 	enum rk_code rc = status == 0 ? STORE_CHANGED : RK_OK;
 	struct rk_error ignored;
@@ -279,7 +278,8 @@ run_overlapping(struct run *r)
 	       run_record_has_run(&r->record)) {
 		r->record.ok_ms = store->now_ms;
 		r->record.failing_ms = 0;
-		rc = store_put_record(store, name, &r->record, NULL, &ignored);
+		rc = store_put_record(store, name, &r->record, nullptr,
+				      &ignored);
 	}
 	if (WIFSIGNALED(result.status))
 		cmd_job_die_from(WTERMSIG(result.status));

@@ -17,7 +17,7 @@ struct run {
 };
 
 /* STORE_CHANGED: another process holds the lock. */
-RK_CHECKED enum rk_code run_lock(struct run *r, struct rk_error *err);
+[[nodiscard]] enum rk_code run_lock(struct run *r, struct rk_error *err);
 
 /* If this fails, the lock expires. */
 void run_unlock(struct run *r);

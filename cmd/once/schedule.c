@@ -138,7 +138,7 @@ schedule_read(struct schedule *s, const char *text, struct rk_error *err)
 
 	text = schedule_expand(text);
 	if (text[0] == '@')
-		return cmd_error(err, RK_USAGE, NULL, "bad time \"%.40s\"",
+		return cmd_error(err, RK_USAGE, nullptr, "bad time \"%.40s\"",
 				 text);
 	for (size_t i = 0; i < LEN(fields); i++) {
 		const char *const word = text + strspn(text, BLANKS);
@@ -146,17 +146,17 @@ schedule_read(struct schedule *s, const char *text, struct rk_error *err)
 		text = word + strcspn(word, BLANKS);
 		is_star[i] = word[0] == '*';
 		if (word == text)
-			return cmd_error(err, RK_USAGE, NULL,
+			return cmd_error(err, RK_USAGE, nullptr,
 					 "the %s is missing", fields[i].name);
 		if (!read_list(&fields[i], word, text, bits[i]))
-			return cmd_error(err, RK_USAGE, NULL, "bad %s \"%.*s\"",
-					 fields[i].name,
+			return cmd_error(err, RK_USAGE, nullptr,
+					 "bad %s \"%.*s\"", fields[i].name,
 					 text - word < 40 ? (int)(text - word)
 							  : 40,
 					 word);
 	}
 	if (text[strspn(text, BLANKS)] != '\0')
-		return cmd_error(err, RK_USAGE, NULL,
+		return cmd_error(err, RK_USAGE, nullptr,
 				 "there are more than five fields");
 	s->weekdays = (s->weekdays | s->weekdays >> 7) & 0x7f;
 	s->is_wild = is_star[0] || is_star[1];
@@ -230,7 +230,7 @@ static int64_t
 offset_at(int64_t real)
 {
 	const time_t seconds = (time_t)(real * 60);
-	struct tm tm = {.tm_gmtoff = 0};
+	struct tm tm = {};
 
 	localtime_r(&seconds, &tm);
 	return tm.tm_gmtoff / 60;

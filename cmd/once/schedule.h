@@ -31,8 +31,8 @@ const char *schedule_expand(const char *text);
 
 /* Read five fields, or a word such as `@daily`. RK_USAGE names the bad field.
  */
-RK_CHECKED enum rk_code schedule_read(struct schedule *s, const char *text,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code schedule_read(struct schedule *s, const char *text,
+					 struct rk_error *err);
 
 bool schedule_is_every_minute(const struct schedule *s);
 

@@ -24,10 +24,10 @@ shell_user(void)
 	const char *const name = getenv("LOGNAME");
 	const struct passwd *user;
 
-	if (name != NULL)
+	if (name != nullptr)
 		return name;
 	user = getpwuid(getuid());
-	return user != NULL ? user->pw_name : "";
+	return user != nullptr ? user->pw_name : "";
 }
 
 enum rk_code
@@ -70,7 +70,7 @@ shell_fail(const struct shell *s, const char *what, const struct rk_error *err)
 	/* The --crontab line mails an outage. But only a job can see a fault in
 	 * the settings of its own user. */
 	if (is_outage)
-		return notice_refuse(s->cmd, is_job ? NULL : &n,
+		return notice_refuse(s->cmd, is_job ? nullptr : &n,
 				     "the cluster does not answer; %s\n  %s",
 				     what, err->text);
 	return notice_refuse(s->cmd, &n, "%s: %s\n  %s", what, err->text,
@@ -85,7 +85,7 @@ identify(struct shell *s, const char *source, struct rk_error *err)
 	host_name(s->own.host);
 	s->own.source = hash_bytes(source, strlen(source));
 	if (!host_hash_id(HOST_BOOT_ID, &s->own.boot))
-		return cmd_error(err, RK_FAILED, NULL, HOST_BOOT_ID ": %s",
+		return cmd_error(err, RK_FAILED, nullptr, HOST_BOOT_ID ": %s",
 				 strerror(errno));
 	s->duty_key = store_key(KEY_LOCKS, s->crontab.name, KEY_DUTY_END);
 	s->pause_key = store_key(KEY_CRONTABS, s->crontab.name, KEY_PAUSE_END);
@@ -98,11 +98,11 @@ refuse_line(const struct shell *s, const struct crontab_fault *fault)
 {
 	const struct notice n = {.topic = fault->text};
 
-	return notice_refuse(s->cmd, s->crontab.duty == NULL ? &n : NULL,
+	return notice_refuse(s->cmd, s->crontab.duty == nullptr ? &n : nullptr,
 			     "%s: %s", s->crontab.source, fault->text);
 }
 
-/* `path` is NULL for the crontab of `user`. */
+/* `path` is null for the crontab of `user`. */
 static int
 run_line(struct shell *s, const char *path, const char *user)
 {
@@ -110,9 +110,9 @@ run_line(struct shell *s, const char *path, const char *user)
 	const struct crontab_fault *fault;
 	struct rk_error err;
 
-	zone_enter(t->zone[0] != '\0' ? t->zone : NULL);
+	zone_enter(t->zone[0] != '\0' ? t->zone : nullptr);
 	s->line = crontab_find_line(t, user, s->command, s->minute_ms);
-	if (s->line == NULL)
+	if (s->line == nullptr)
 		return notice_refuse(
 			s->cmd, &(struct notice){.topic = s->command},
 			"this line is not in %s, below SHELL=.../raft-once, "
@@ -124,11 +124,11 @@ run_line(struct shell *s, const char *path, const char *user)
 	if (s->line->kind == LINE_DUTY)
 		keeper_report_faults(s);
 	fault = crontab_refusal(t, s->line);
-	if (fault != NULL)
+	if (fault != nullptr)
 		return refuse_line(s, fault);
 	if (s->line->kind == LINE_REBOOT)
 		return run_unrecorded(s);
-	if (identify(s, path != NULL ? path : user, &err))
+	if (identify(s, path != nullptr ? path : user, &err))
 		return shell_fail(s, "nothing was run", &err);
 	return s->line->kind == LINE_DUTY ? keeper_main(s) : call_main(s);
 }
@@ -138,8 +138,9 @@ shell_main(struct cmd *c, char *command)
 {
 	const char *const variable = getenv(CRONTAB_VARIABLE);
 	const char *const path =
-		variable != NULL && variable[0] != '\0' ? variable : NULL;
-	const char *const source = path != NULL ? path : "the user's crontab";
+		variable != nullptr && variable[0] != '\0' ? variable : nullptr;
+	const char *const source =
+		path != nullptr ? path : "the user's crontab";
 	const char *const user = shell_user();
 	struct shell s = {.cmd = c,
 			  .command = command,
@@ -153,13 +154,13 @@ shell_main(struct cmd *c, char *command)
 		return notice_refuse(
 			c, &(struct notice){.topic = "unreadable"},
 			"%s cannot read %s: %s%s", user, source, err.text,
-			path != NULL
+			path != nullptr
 				? ""
 				: "\n  in a file of /etc/cron.d, "
 				  "set " CRONTAB_VARIABLE
 				  "; outside a crontab, give the job a name");
-	crontab_parse(&s.crontab, source, path != NULL ? NULL : user, text,
-		      len);
+	crontab_parse(&s.crontab, source, path != nullptr ? nullptr : user,
+		      text, len);
 	status = run_line(&s, path, user);
 	rk_client_close(s.store.client);
 	crontab_close(&s.crontab);

@@ -46,8 +46,8 @@ int shell_main(struct cmd *c, char *command);
 /* The name of the user who runs this program. */
 const char *shell_user(void);
 
-RK_CHECKED enum rk_code shell_get_duty(struct shell *s, struct shell_duty *d,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code shell_get_duty(struct shell *s, struct shell_duty *d,
+					  struct rk_error *err);
 
 /* How far this host's clock was ahead of the cluster's at the last request, if
  * that is more than the grace; otherwise 0. Such a host would take slots that

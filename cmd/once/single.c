@@ -37,7 +37,7 @@ struct once {
 	char key[RK_KEY_BYTES + 1]; /* Of the record. */
 	struct run_call call;
 	char command[RUN_HASH_DIGITS + 1]; /* The hash of its words. */
-	const struct timetable *timetable; /* NULL: there is no --cron. */
+	const struct timetable *timetable; /* Null: there is no --cron. */
 	uint64_t minute_ms; /* When the call was made, by this host's clock. */
 	bool no_wait;
 	unsigned failed_starts; /* They count as tries for this host only. */
@@ -50,7 +50,7 @@ struct once {
 static bool
 is_periodic(const struct once *o)
 {
-	return o->call.every_ms != 0 || o->timetable != NULL;
+	return o->call.every_ms != 0 || o->timetable != nullptr;
 }
 
 /* ---- the record ---- */
@@ -127,10 +127,10 @@ put_last_record(struct once *o, const struct run_record *r, bool *is_lost,
 	}
 	rk_client_set_job(l->client, RUN_END, answer);
 	rc = put_record(o, &now, is_lost, err);
-	rk_client_set_job(l->client, NULL, NULL);
+	rk_client_set_job(l->client, nullptr, nullptr);
 	if (!rc && strcmp(answer, RUN_RELEASED) == 0) {
 		rk_lock_close(l->lock);
-		l->lock = NULL;
+		l->lock = nullptr;
 	}
 	return rc;
 }
@@ -265,7 +265,7 @@ put_period(struct once *o, const struct run_record *r)
 
 	if (o->call.every_ms != 0 && r->every_ms != 0 &&
 	    run_adopt_period(&changed, &o->call))
-		(void)!store_put_record(&store, o->name, &changed, NULL,
+		(void)!store_put_record(&store, o->name, &changed, nullptr,
 					&ignored);
 }
 
@@ -276,17 +276,17 @@ explain_not_due(const struct once *o, const struct run_record *r, int status)
 	/* A line in a crontab may lack --every by mistake. */
 	const bool is_for_good = !is_periodic(o) && r->ok_ms != 0;
 	const bool is_routine =
-		o->timetable != NULL || (status == 0 && !is_for_good);
+		o->timetable != nullptr || (status == 0 && !is_for_good);
 	char text[JOBS_TEXT_BYTES], until[ZONE_TEXT_BYTES];
 
-	if (o->timetable != NULL && o->call.slot_ms < r->paused_ms) {
+	if (o->timetable != nullptr && o->call.slot_ms < r->paused_ms) {
 		if (notice_is_watched(o->cmd))
 			cmd_note(o->cmd,
 				 "paused until %s; --force runs it anyway",
 				 zone_time(until, r->paused_ms));
 		return 0;
 	}
-	if (o->timetable != NULL &&
+	if (o->timetable != nullptr &&
 	    o->minute_ms >= o->call.slot_ms + o->timetable->grace_ms)
 		return jobs_refuse_late(o->cmd, o->name, o->call.slot_ms);
 	if (is_routine && !notice_is_watched(o->cmd))
@@ -378,10 +378,10 @@ wait_for_other(struct once *o, int *status)
 		now_ms = r.changed_ms;
 	if (call.made_ms == 0)
 		call.made_ms = now_ms - (cmd_guard_boot_ms() - o->blocked_ms);
-	if (o->timetable != NULL)
+	if (o->timetable != nullptr)
 		slot_plan(&r, o->timetable, call.slot_ms, now_ms);
 	if (r.index < l->other || run_is_due(&r, &call, status) ||
-	    (o->timetable != NULL && run_is_old(&r, &call)))
+	    (o->timetable != nullptr && run_is_old(&r, &call)))
 		return false;
 	*status = not_due(o, &r, *status);
 	return true;
@@ -568,7 +568,7 @@ check_clock(const struct once *o, uint64_t now_ms, struct rk_error *err)
 	const uint64_t own_ms = clock_wall_ms();
 	char age[AGE_TEXT_BYTES];
 
-	if (o->timetable == NULL ||
+	if (o->timetable == nullptr ||
 	    o->call.slot_ms <= now_ms + o->timetable->grace_ms)
 		return RK_OK;
 	return cmd_error(err, RK_FAILED, "nothing was run",
@@ -602,7 +602,7 @@ run(struct once *o, bool *again)
 			 "or was wrong; starting a new period",
 			 o->name);
 	do {
-		rc = (o->timetable != NULL ? begin_slot : begin_period)(
+		rc = (o->timetable != nullptr ? begin_slot : begin_period)(
 			o, &r, now_ms, &is_due, &status, &err);
 	} while (rc == STORE_CHANGED);
 	if (rc)
@@ -634,12 +634,12 @@ acquire(struct once *o, struct run_record *r, struct rk_error *err)
 
 	r->state = RUN_NONE;
 	if (o->call.first != 0 || o->call.is_forced ||
-	    o->call.interval_ms != 0 || o->timetable != NULL)
+	    o->call.interval_ms != 0 || o->timetable != nullptr)
 		return cmd_hold_acquire(h, true, err);
 	run_call_format(&o->call, call);
 	rk_client_set_job(h->lease.client, call, answer);
 	rc = cmd_hold_acquire(h, true, err);
-	rk_client_set_job(h->lease.client, NULL, NULL);
+	rk_client_set_job(h->lease.client, nullptr, nullptr);
 	if (run_answer_parse(answer, r, &now_ms) &&
 	    run_call_parse(call, now_ms, &asked) &&
 	    (rc ? rc == RK_REJECTED && !run_is_due(r, &asked, &ignored)
@@ -708,7 +708,7 @@ hash_command(char *const *words, char text[RUN_HASH_DIGITS + 1])
 	uint64_t hash;
 
 	host_hash_id(HOST_MACHINE_ID, &hash);
-	for (; *words != NULL; words++)
+	for (; *words != nullptr; words++)
 		hash = hash_fnv(hash, *words, strlen(*words) + 1);
 	snprintf(text, RUN_HASH_DIGITS + 1, "%06x",
 		 (unsigned)(hash_bytes(&hash, sizeof hash) & 0xffffff));

@@ -19,10 +19,10 @@ struct single_options {
 	uint64_t ttl_ms;
 	bool no_wait, stores_message;
 	struct timetable timetable; /* It has no schedule without --cron. */
-	const char *zone;           /* NULL: that of the host. */
+	const char *zone;           /* Null: that of the host. */
 };
 
-_Noreturn void single_main(const struct cmd *c,
-			   const struct single_options *options);
+[[noreturn]] void single_main(const struct cmd *c,
+			      const struct single_options *options);
 
 #endif /* ONCE_SINGLE_H */

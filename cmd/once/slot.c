@@ -40,7 +40,7 @@ append_fields(struct bytes *all, const char *text)
 void
 slot_set_text(struct timetable *t, const char *const *texts, size_t count)
 {
-	struct bytes all = {.data = NULL};
+	struct bytes all = {};
 
 	t->text[0] = '\0';
 	for (size_t i = 0; i < count; i++) {

@@ -132,8 +132,8 @@ format_terms(char text[CONDITIONS_BYTES], rk_index index,
 {
 	int len = snprintf(text, CONDITIONS_BYTES, "%" PRIu64, index);
 
-	for (size_t i = 0; terms != NULL && i < STORE_CONDITIONS; i++) {
-		if (terms->of[i].key != NULL)
+	for (size_t i = 0; terms != nullptr && i < STORE_CONDITIONS; i++) {
+		if (terms->of[i].key != nullptr)
 			len += snprintf(text + len,
 					CONDITIONS_BYTES - (size_t)len,
 					"\n%s=%" PRIu64, terms->of[i].key,
@@ -315,7 +315,7 @@ store_find(const struct store_jobs *jobs, const char *name)
 {
 	return jobs->count > 0 ? bsearch(name, jobs->rows, jobs->count,
 					 sizeof *jobs->rows, compare_names)
-			       : NULL;
+			       : nullptr;
 }
 
 enum rk_code
@@ -325,7 +325,7 @@ store_list(struct store *s, const char *prefix, struct store_jobs *jobs,
 	struct listing l = {.jobs = jobs};
 	enum rk_code rc;
 
-	*jobs = (struct store_jobs){.rows = NULL};
+	*jobs = (struct store_jobs){};
 	rc = list_keys(s, store_key(KEY_JOBS, prefix, "*").text, &l, err);
 	if (!rc && prefix[0] != '\0' && has_begun_run(jobs))
 		rc = list_keys(s, store_key(KEY_RUNNING, prefix, "*").text, &l,
@@ -337,7 +337,7 @@ store_list(struct store *s, const char *prefix, struct store_jobs *jobs,
 		const char *const name = (const char *)l.locked.data + at;
 		struct store_job *const job = store_find(jobs, name);
 
-		if (job != NULL)
+		if (job != nullptr)
 			job->is_locked = true;
 		at += strlen(name) + 1;
 	}

@@ -43,20 +43,20 @@ struct store_terms {
 };
 
 /* Read the client's settings, and open it. The caller closes `s->client`. */
-RK_CHECKED enum rk_code store_open(struct store *s, struct cmd *c,
-				   uint64_t end_ms, struct rk_error *err);
+[[nodiscard]] enum rk_code store_open(struct store *s, struct cmd *c,
+				      uint64_t end_ms, struct rk_error *err);
 
 /* Whether a result means that the cluster is down. */
 bool store_is_outage(enum rk_code rc);
 
 /* A key that is absent has the index 0, and one that was erased has no data.
  * The data are valid until the next request. */
-RK_CHECKED enum rk_code store_get(struct store *s, const char *key,
-				  struct rk_key_value *value,
-				  struct rk_error *err);
-RK_CHECKED enum rk_code store_get_record(struct store *s, const char *name,
-					 struct run_record *r,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code store_get(struct store *s, const char *key,
+				     struct rk_key_value *value,
+				     struct rk_error *err);
+[[nodiscard]] enum rk_code store_get_record(struct store *s, const char *name,
+					    struct run_record *r,
+					    struct rk_error *err);
 
 /* Wait up to `wait_ms` until the key's entry is not `index`. A failure only
  * ends the wait. */
@@ -64,28 +64,29 @@ void store_wait(struct store *s, const char *key, rk_index index,
 		uint64_t wait_ms);
 
 /* Replace the key's entry `*index`, which becomes the new one. `ttl_ms` is 0
- * for no lease, and `terms` may be NULL. */
-RK_CHECKED enum rk_code store_put(struct store *s, const char *key,
-				  const char *text, uint64_t ttl_ms,
-				  const struct store_terms *terms,
-				  rk_index *index, struct rk_error *err);
-RK_CHECKED enum rk_code store_put_record(struct store *s, const char *name,
-					 struct run_record *r,
-					 const struct store_terms *terms,
-					 struct rk_error *err);
-
-RK_CHECKED enum rk_code store_renew(struct store *s, const char *key,
-				    rk_index index, struct rk_error *err);
-RK_CHECKED enum rk_code store_delete(struct store *s, const char *key,
-				     rk_index index,
+ * for no lease, and `terms` may be null. */
+[[nodiscard]] enum rk_code store_put(struct store *s, const char *key,
+				     const char *text, uint64_t ttl_ms,
 				     const struct store_terms *terms,
-				     struct rk_error *err);
+				     rk_index *index, struct rk_error *err);
+[[nodiscard]] enum rk_code store_put_record(struct store *s, const char *name,
+					    struct run_record *r,
+					    const struct store_terms *terms,
+					    struct rk_error *err);
+
+[[nodiscard]] enum rk_code store_renew(struct store *s, const char *key,
+				       rk_index index, struct rk_error *err);
+[[nodiscard]] enum rk_code store_delete(struct store *s, const char *key,
+					rk_index index,
+					const struct store_terms *terms,
+					struct rk_error *err);
 
 /* The record of a job that has none yet takes over the pause of its crontab.
  * The caller's write must depend on `*index` of the key `pause`. */
-RK_CHECKED enum rk_code store_get_pause(struct store *s, const char *pause,
-					struct run_record *r, rk_index *index,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code store_get_pause(struct store *s, const char *pause,
+					   struct run_record *r,
+					   rk_index *index,
+					   struct rk_error *err);
 
 /* ---- many jobs ---- */
 
@@ -103,11 +104,11 @@ struct store_jobs {
 /* Read the records whose names begin with `prefix`. With "", one request reads
  * the locks, too, so that a run which ends meanwhile does not look lost.
  * Otherwise a second one does, and only if a run has begun. */
-RK_CHECKED enum rk_code store_list(struct store *s, const char *prefix,
-				   struct store_jobs *jobs,
-				   struct rk_error *err);
+[[nodiscard]] enum rk_code store_list(struct store *s, const char *prefix,
+				      struct store_jobs *jobs,
+				      struct rk_error *err);
 
-/* NULL: there is no such job. */
+/* Null: there is no such job. */
 struct store_job *store_find(const struct store_jobs *jobs, const char *name);
 
 #endif /* ONCE_STORE_H */

@@ -15,7 +15,7 @@
 
 #define ZONES "/usr/share/zoneinfo"
 
-/* The TZ that the program was started with; or NULL. */
+/* The TZ that the program was started with; or null. */
 static char *inherited;
 static bool is_entered;
 
@@ -29,14 +29,14 @@ zone_check(const char *name, struct rk_error *err)
 	if (strcmp(name, "UTC") == 0)
 		return RK_OK;
 	snprintf(path, sizeof path, ZONES "/%s", name);
-	file = name[0] != '/' ? fopen(path, "re") : NULL;
-	if (file != NULL) {
+	file = name[0] != '/' ? fopen(path, "re") : nullptr;
+	if (file != nullptr) {
 		(void)!fread(magic, 1, sizeof magic - 1, file);
 		fclose(file);
 	}
 	if (strcmp(magic, "TZif") == 0)
 		return RK_OK;
-	return cmd_error(err, RK_USAGE, NULL,
+	return cmd_error(err, RK_USAGE, nullptr,
 			 "--zone: " ZONES " has no zone \"%.60s\"; give a name "
 			 "such as Europe/Berlin",
 			 name);
@@ -47,17 +47,17 @@ zone_enter(const char *name)
 {
 	const char *const before = getenv("TZ");
 
-	if (!is_entered && before != NULL)
+	if (!is_entered && before != nullptr)
 		inherited = mem_strdup(before);
 	is_entered = true;
-	setenv("TZ", name != NULL ? name : ":/etc/localtime", 1);
+	setenv("TZ", name != nullptr ? name : ":/etc/localtime", 1);
 	tzset();
 }
 
 void
 zone_leave(void)
 {
-	if (inherited != NULL)
+	if (inherited != nullptr)
 		setenv("TZ", inherited, 1);
 	else if (is_entered)
 		unsetenv("TZ");
@@ -67,7 +67,7 @@ const char *
 zone_date(char text[ZONE_TEXT_BYTES], uint64_t time_ms)
 {
 	const time_t seconds = (time_t)(time_ms / 1000);
-	struct tm tm = {.tm_sec = 0};
+	struct tm tm = {};
 
 	localtime_r(&seconds, &tm);
 	strftime(text, ZONE_TEXT_BYTES, "%F %R", &tm);

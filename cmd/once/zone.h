@@ -7,9 +7,9 @@
 #include "raftkit.h"
 
 /* RK_USAGE unless the host knows a zone of this name. */
-RK_CHECKED enum rk_code zone_check(const char *name, struct rk_error *err);
+[[nodiscard]] enum rk_code zone_check(const char *name, struct rk_error *err);
 
-/* Make local time that of this zone, or with NULL that of /etc/localtime: cron
+/* Make local time that of this zone, or with null that of /etc/localtime: cron
  * ignores the TZ of a crontab. This changes the environment, so call
  * zone_leave() before starting a command. */
 void zone_enter(const char *name);

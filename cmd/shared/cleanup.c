@@ -23,7 +23,7 @@ struct cmd_cleanup {
 	/* These point to memory that the guard inherits. */
 	const struct cmd *cmd;
 	const char *command;
-	const char *outer; /* The program's $RAFT_IF; or NULL. */
+	const char *outer; /* The program's $RAFT_IF; or null. */
 
 	sigset_t mask;
 	pid_t program;
@@ -39,11 +39,11 @@ struct cmd_cleanup *
 cmd_cleanup_new(const struct cmd *cmd, const char *command,
 		const sigset_t *mask, uint64_t least_ms)
 {
-	struct cmd_cleanup *c = mmap(NULL, sizeof *c, PROT_READ | PROT_WRITE,
+	struct cmd_cleanup *c = mmap(nullptr, sizeof *c, PROT_READ | PROT_WRITE,
 				     MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 
 	if (c == MAP_FAILED)
-		return NULL;
+		return nullptr;
 	*c = (struct cmd_cleanup){.cmd = cmd,
 				  .command = command,
 				  .outer = getenv("RAFT_IF"),
@@ -69,7 +69,8 @@ cmd_cleanup_allow(struct cmd_cleanup *c, uint64_t until_ms)
 bool
 cmd_cleanup_is_due(const struct cmd_cleanup *c)
 {
-	return c != NULL && cmd_guard_boot_ms() + c->least_ms >= c->allowed_ms;
+	return c != nullptr &&
+	       cmd_guard_boot_ms() + c->least_ms >= c->allowed_ms;
 }
 
 static bool
@@ -85,7 +86,7 @@ cmd_cleanup_reserve(struct cmd_cleanup *c)
 }
 
 /* The child records its own start: its parent may die at any moment. */
-_Noreturn static void
+[[noreturn]] static void
 exec_shell(struct cmd_cleanup *c, pid_t expected)
 {
 	/* A service manager sends SIGTERM to all processes of a service. */
@@ -96,8 +97,8 @@ exec_shell(struct cmd_cleanup *c, pid_t expected)
 		_exit(CMD_STATUS_NOT_EXECUTABLE);
 	putenv(cmd_job_variable(c->outer, c->fence));
 	dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
-	sigprocmask(SIG_SETMASK, &c->mask, NULL);
-	execl("/bin/sh", "sh", "-c", "--", c->command, (char *)NULL);
+	sigprocmask(SIG_SETMASK, &c->mask, nullptr);
+	execl("/bin/sh", "sh", "-c", "--", c->command, (char *)nullptr);
 	_exit(CMD_STATUS_NOT_FOUND);
 }
 
@@ -133,7 +134,7 @@ bool
 cmd_cleanup_run(struct cmd_cleanup *c)
 {
 	pid_t pid = c->outcome == PENDING ? start(c) : 0;
-	siginfo_t info = {.si_pid = 0};
+	siginfo_t info = {};
 	char why[32];
 
 	if (pid == 0)
@@ -171,5 +172,5 @@ cmd_cleanup_run(struct cmd_cleanup *c)
 bool
 cmd_cleanup_is_owed(const struct cmd_cleanup *c)
 {
-	return c != NULL && (c->outcome == PENDING || c->outcome == FAILED);
+	return c != nullptr && (c->outcome == PENDING || c->outcome == FAILED);
 }

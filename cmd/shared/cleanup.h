@@ -14,7 +14,7 @@
 struct cmd_cleanup;
 
 /* Call this before the guard starts. The cleanup gets at least `least_ms`, also
- * if the lease has expired. NULL: see errno. */
+ * if the lease has expired. Null: see errno. */
 struct cmd_cleanup *cmd_cleanup_new(const struct cmd *c, const char *command,
 				    const sigset_t *mask, uint64_t least_ms);
 
@@ -26,7 +26,7 @@ void cmd_cleanup_arm(struct cmd_cleanup *c, const char *fence);
  * cmd_guard_boot_ms(). */
 void cmd_cleanup_allow(struct cmd_cleanup *c, uint64_t until_ms);
 
-/* Whether no more than its least time is left of the lease. Accepts NULL. */
+/* Whether no more than its least time is left of the lease. Accepts null. */
 bool cmd_cleanup_is_due(const struct cmd_cleanup *c);
 
 /* For the program: forbid the guard to start the cleanup. False: it has started
@@ -37,7 +37,7 @@ bool cmd_cleanup_reserve(struct cmd_cleanup *c);
  * False: its time is up, and the caller must kill its processes. */
 bool cmd_cleanup_run(struct cmd_cleanup *c);
 
-/* Whether a cleanup is needed and has not succeeded. Accepts NULL. */
+/* Whether a cleanup is needed and has not succeeded. Accepts null. */
 bool cmd_cleanup_is_owed(const struct cmd_cleanup *c);
 
 #endif /* SHARED_CLEANUP_H */

@@ -49,7 +49,7 @@ repeat_signal(int number)
 	timer_t timer;
 
 	if (timer_create(CLOCK_MONOTONIC, &event, &timer) < 0 ||
-	    timer_settime(timer, 0, &soon, NULL) < 0)
+	    timer_settime(timer, 0, &soon, nullptr) < 0)
 		raise(number);
 }
 
@@ -80,7 +80,7 @@ cmd_signals_catch(struct cmd_signals *s, const struct cmd *c,
 	sigemptyset(&set);
 	sigaddset(&set, SIGINT);
 	sigaddset(&set, SIGTERM);
-	sigprocmask(SIG_BLOCK, &set, NULL);
+	sigprocmask(SIG_BLOCK, &set, nullptr);
 	s->fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 	cmd_signals_watch(s, client);
 }
@@ -121,12 +121,12 @@ cmd_signals_catch_more(const struct cmd_signals *s)
 
 	sigemptyset(&watched);
 	for (i = 0; i < sizeof all / sizeof *all; i++) {
-		if (i >= 3 && sigaction(all[i], NULL, &old) == 0 &&
+		if (i >= 3 && sigaction(all[i], nullptr, &old) == 0 &&
 		    old.sa_handler == SIG_IGN)
 			continue;
 		sigaddset(&watched, all[i]);
-		sigprocmask(SIG_BLOCK, &watched, NULL);
-		sigaction(all[i], &handled, NULL);
+		sigprocmask(SIG_BLOCK, &watched, nullptr);
+		sigaction(all[i], &handled, nullptr);
 	}
 	(void)signalfd(s->fd, &watched, 0);
 }
@@ -134,13 +134,13 @@ cmd_signals_catch_more(const struct cmd_signals *s)
 void
 cmd_signals_begin_output(void)
 {
-	sigprocmask(SIG_UNBLOCK, &watched, NULL);
+	sigprocmask(SIG_UNBLOCK, &watched, nullptr);
 }
 
 void
 cmd_signals_end_output(void)
 {
-	sigprocmask(SIG_BLOCK, &watched, NULL);
+	sigprocmask(SIG_BLOCK, &watched, nullptr);
 	if (postponed != 0) {
 		alarm(0);
 		raise(postponed);
@@ -157,7 +157,7 @@ cmd_signals_end(const struct cmd_signals *s)
 	signal(s->number, SIG_DFL);
 	raise(s->number);
 	sigfillset(&set);
-	sigprocmask(SIG_UNBLOCK, &set, NULL);
+	sigprocmask(SIG_UNBLOCK, &set, nullptr);
 	/* Not reached: the blocked signal ends the process. */
 	return RK_FAILED;
 }
@@ -203,7 +203,7 @@ cmd_watch_reader(struct rk_client *client)
 	struct stat status;
 
 	if (fstat(STDOUT_FILENO, &status) == 0 && S_ISFIFO(status.st_mode))
-		rk_client_watch(client, STDOUT_FILENO, on_stdout, NULL);
+		rk_client_watch(client, STDOUT_FILENO, on_stdout, nullptr);
 }
 
 /* ---- finding a command or a value in its table ---- */
@@ -215,16 +215,17 @@ cmd_option_or_name(struct cmd *c, int argc, char **argv, const char **name)
 
 	if (option != -1)
 		return option;
-	if (*name == NULL && argv[optind] != NULL) {
+	if (*name == nullptr && argv[optind] != nullptr) {
 		*name = argv[optind++];
-		if (argv[optind] != NULL && strcmp(argv[optind], "--") == 0)
+		if (argv[optind] != nullptr && strcmp(argv[optind], "--") == 0)
 			optind++;
-		else if (argv[optind] != NULL && argv[optind][0] == '-')
+		else if (argv[optind] != nullptr && argv[optind][0] == '-')
 			return cmd_option_or_name(c, argc, argv, name);
 	}
-	if (argv[optind] == NULL && (*name == NULL || !c->needs_no_command))
-		cmd_usage(c, *name == NULL ? "the name is missing"
-					   : "the command is missing");
+	if (argv[optind] == nullptr &&
+	    (*name == nullptr || !c->needs_no_command))
+		cmd_usage(c, *name == nullptr ? "the name is missing"
+					      : "the command is missing");
 	return -1;
 }
 
@@ -240,7 +241,7 @@ count_arguments(const char *args, int *least, int *most)
 		++*most;
 		word += strcspn(word, " ");
 	}
-	if (strstr(args, "...") != NULL)
+	if (strstr(args, "...") != nullptr)
 		*most = INT_MAX;
 }
 
@@ -251,11 +252,11 @@ cmd_command(const struct cmd *c, int argc, char **argv)
 	const char *name = argv[optind];
 	int least, most;
 
-	if (name == NULL)
+	if (name == nullptr)
 		cmd_usage(c, "the command is missing");
-	while (found->name != NULL && strcmp(found->name, name) != 0)
+	while (found->name != nullptr && strcmp(found->name, name) != 0)
 		found++;
-	if (found->name == NULL)
+	if (found->name == nullptr)
 		cmd_usage(c, "unknown command '%s'", name);
 	count_arguments(found->args, &least, &most);
 	optind++;
@@ -276,7 +277,7 @@ cmd_choice(const struct cmd *c, const char *option, const char *text)
 	size_t len, i;
 
 	while (option[1] == '-'
-		       ? o->name == NULL || strcmp(o->name, option + 2) != 0
+		       ? o->name == nullptr || strcmp(o->name, option + 2) != 0
 		       : o->code != option[1])
 		o++;
 	choices = word = o->value + (o->value[0] == '[');
@@ -318,7 +319,7 @@ cmd_begin(struct cmd *c, const struct cmd_spec *spec)
 	hold_standard_descriptors();
 	*c = (struct cmd){.spec = spec};
 	c->has_colour = cmd_can_erase(STDOUT_FILENO) &&
-			(no_colour == NULL || no_colour[0] == '\0');
+			(no_colour == nullptr || no_colour[0] == '\0');
 	/* The parent process may have set SIGPIPE to be ignored. But this
 	 * program must exit quietly when the reader of its output closes the
 	 * pipe. */
@@ -328,7 +329,7 @@ cmd_begin(struct cmd *c, const struct cmd_spec *spec)
 	signal(SIGCHLD, SIG_DFL);
 	cmd_init_fork(c);
 	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
+	sigprocmask(SIG_SETMASK, &none, nullptr);
 }
 
 /* What cmd_configure() has read. It lasts as long as the process. */
@@ -358,7 +359,7 @@ note_given_options(const struct cmd *c)
 	size_t len = 0, i;
 
 	for (i = 0; i < GIVEN_OPTIONS; i++) {
-		if (options[i][1] != NULL)
+		if (options[i][1] != nullptr)
 			len += (size_t)snprintf(
 				given_options + len, sizeof given_options - len,
 				" %s=%s", options[i][0],
@@ -397,7 +398,7 @@ cmd_try_configure(struct cmd *c, struct rk_error *err)
 	return RK_OK;
 }
 
-_Noreturn static void
+[[noreturn]] static void
 exit_with(const struct cmd *c, const struct rk_error *err)
 {
 	int status = cmd_fail(c, err);
@@ -418,9 +419,9 @@ enum rk_code
 cmd_status(const struct cmd *c, struct rk_client *client,
 	   struct rk_cluster_status **status, struct rk_error *err)
 {
-	return c->has_timeout
-		       ? rk_client_status_wait(client, NULL, NULL, status, err)
-		       : rk_client_status(client, status, err);
+	return c->has_timeout ? rk_client_status_wait(client, nullptr, nullptr,
+						      status, err)
+			      : rk_client_status(client, status, err);
 }
 
 /* A socket goes by the user who connects. If the file has given nothing, it has
@@ -430,7 +431,7 @@ is_refused_user(const struct rk_error *err)
 {
 	const char *endpoints = config->options.endpoints;
 
-	return err->code == RK_DENIED && endpoints != NULL &&
+	return err->code == RK_DENIED && endpoints != nullptr &&
 	       strncmp(endpoints, "unix:", strlen("unix:")) == 0 &&
 	       !rk_client_config_uses_file(config);
 }
@@ -440,7 +441,7 @@ cmd_add_sources(struct rk_error *err)
 {
 	size_t len = strlen(err->hint);
 
-	if (config != NULL && config->sources[0] != '\0' &&
+	if (config != nullptr && config->sources[0] != '\0' &&
 	    !is_refused_user(err))
 		snprintf(err->hint + len, sizeof err->hint - len, "%s%s",
 			 len > 0 ? ". " : "", config->sources);
@@ -449,7 +450,7 @@ cmd_add_sources(struct rk_error *err)
 static bool
 is_given(const char *text)
 {
-	return text != NULL && text[0] != '\0';
+	return text != nullptr && text[0] != '\0';
 }
 
 bool
@@ -466,7 +467,7 @@ cmd_url(const struct cmd *c, const char *address, char url[CMD_URL_BYTES])
 	const char *given = c->client.endpoints;
 
 	if (!cmd_is_encrypted(&c->tls) || strncmp(address, "http://", 7) != 0 ||
-	    (given != NULL && strstr(given, "http://") != NULL))
+	    (given != nullptr && strstr(given, "http://") != nullptr))
 		return address;
 	snprintf(url, CMD_URL_BYTES, "https://%s", address + 7);
 	return url;
@@ -504,7 +505,7 @@ cmd_open_client(const struct rk_client_options *options,
 struct rk_client *
 cmd_client(const struct cmd *c)
 {
-	struct rk_client *client = NULL;
+	struct rk_client *client = nullptr;
 	struct rk_error err;
 
 	assert(c->is_configured);
@@ -521,7 +522,7 @@ cmd_member_number(const struct rk_member_status *m, const char *name,
 	char text[32];
 
 	return rk_member_value(m, name, text, sizeof text)
-		       ? strtoull(text, NULL, 10)
+		       ? strtoull(text, nullptr, 10)
 		       : absent;
 }
 

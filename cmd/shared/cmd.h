@@ -60,7 +60,7 @@ struct cmd {
 	struct rk_tls tls;               /* Complete after cmd_configure(). */
 	bool is_configured;
 	bool has_timeout;   /* -t was given. */
-	const char *format; /* NULL: not given. */
+	const char *format; /* Null: not given. */
 	bool json;
 	bool null;
 	bool quiet;
@@ -85,7 +85,8 @@ void cmd_begin(struct cmd *c, const struct cmd_spec *spec);
  * if that fails. A program calls it after its last option, and only if it needs
  * a cluster. Further calls do nothing. */
 void cmd_configure(struct cmd *c);
-RK_CHECKED enum rk_code cmd_try_configure(struct cmd *c, struct rk_error *err);
+[[nodiscard]] enum rk_code cmd_try_configure(struct cmd *c,
+					     struct rk_error *err);
 
 /* Add to the hint where the settings came from, if client.conf has any: the
  * user may not know of that file. */
@@ -116,7 +117,7 @@ void cmd_message_end(struct cmd_message *m);
 
 /* Report an error in the command line with a way on (guess.h), and exit with
  * status 2. */
-_Noreturn void cmd_usage(const struct cmd *c, const char *format, ...)
+[[noreturn]] void cmd_usage(const struct cmd *c, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
 /* Read a value; `what` names its option or argument in an error message.
@@ -151,15 +152,15 @@ const char *cmd_url(const struct cmd *c, const char *address,
 		    char url[CMD_URL_BYTES]);
 
 /* Open a client, with TLS if cmd_is_encrypted(). */
-RK_CHECKED enum rk_code cmd_open_client(const struct rk_client_options *options,
-					const struct rk_tls *tls,
-					struct rk_client **client,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code
+cmd_open_client(const struct rk_client_options *options,
+		const struct rk_tls *tls, struct rk_client **client,
+		struct rk_error *err);
 
 /* Like cmd_open_client(), for a program that was told to exit. Whatever the
  * timeout, its calls fail after a second if all members refuse the
  * connection. */
-RK_CHECKED enum rk_code
+[[nodiscard]] enum rk_code
 cmd_open_last_client(const struct rk_client_options *options,
 		     const struct rk_tls *tls, struct rk_client **client,
 		     struct rk_error *err);
@@ -170,10 +171,10 @@ struct rk_client *cmd_client(const struct cmd *c);
 /* Get the status. With -t, wait that long for silent members, and for any
  * answer at all. A timeout from the settings is for requests, and would make
  * the status of a cluster with a hung member slow. */
-RK_CHECKED enum rk_code cmd_status(const struct cmd *c,
-				   struct rk_client *client,
-				   struct rk_cluster_status **status,
-				   struct rk_error *err);
+[[nodiscard]] enum rk_code cmd_status(const struct cmd *c,
+				      struct rk_client *client,
+				      struct rk_cluster_status **status,
+				      struct rk_error *err);
 
 /* Print `name: message` on stderr; with -q, cmd_note() prints nothing. */
 void cmd_warn(const struct cmd *c, const char *format, ...)
@@ -222,7 +223,7 @@ void cmd_print_word(const char *option, const char *value);
  * printf() is several times slower, which matters for a million rows. */
 size_t cmd_put_number(char *to, uint64_t number, size_t width, char fill);
 
-/* Print an entry according to --format; `reply` may be NULL. */
+/* Print an entry according to --format; `reply` may be null. */
 void cmd_print_format(FILE *to, const char *format,
 		      const struct rk_entry *entry,
 		      const struct rk_data *reply);

@@ -30,7 +30,7 @@ cmd_can_erase(int fd)
 {
 	const char *term = getenv("TERM");
 
-	return isatty(fd) && term != NULL && term[0] != '\0' &&
+	return isatty(fd) && term != nullptr && term[0] != '\0' &&
 	       strcmp(term, "dumb") != 0;
 }
 
@@ -59,7 +59,7 @@ static void
 print_encoded(FILE *to, const struct rk_entry *e,
 	      void (*encode)(struct bytes *, const void *, size_t))
 {
-	struct bytes text = {0};
+	struct bytes text = {};
 
 	encode(&text, e->data, e->len);
 	fwrite(text.data, 1, text.len, to);
@@ -109,7 +109,7 @@ print_field(FILE *to, char field, const struct rk_entry *e,
 		print_encoded(to, e, bytes_append_base64);
 		break;
 	case 'r':
-		if (reply != NULL)
+		if (reply != nullptr)
 			fwrite(reply->data, 1, reply->len, to);
 		break;
 	case 'n':
@@ -129,14 +129,14 @@ static size_t
 print_escape(FILE *to, const char *p)
 {
 	static const char letters[] = "nt0\\", bytes[] = "\n\t\0\\";
-	const char *letter = p[0] != '\0' ? strchr(letters, p[0]) : NULL;
+	const char *letter = p[0] != '\0' ? strchr(letters, p[0]) : nullptr;
 
-	if (letter != NULL) {
+	if (letter != nullptr) {
 		fputc(bytes[letter - letters], to);
 		return 1;
 	}
 	if (p[0] == 'x' && strspn(p + 1, "0123456789abcdefABCDEF") >= 2) {
-		fputc((int)strtol((char[]){p[1], p[2], '\0'}, NULL, 16), to);
+		fputc((int)strtol((char[]){p[1], p[2], '\0'}, nullptr, 16), to);
 		return 3;
 	}
 	fputc('\\', to); /* Not an escape: print the backslash itself. */

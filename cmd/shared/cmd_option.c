@@ -69,7 +69,7 @@ print_row(FILE *to, int column, const char *names, const char *text)
 	int len;
 
 	/* The description of a long option begins on the next line. */
-	if (at + 1 >= column && strstr(names, "--") != NULL)
+	if (at + 1 >= column && strstr(names, "--") != nullptr)
 		at = WIDTH;
 	else
 		at += fprintf(to, " ");
@@ -86,13 +86,13 @@ print_row(FILE *to, int column, const char *names, const char *text)
 static void
 write_names(char *to, size_t size, const struct cmd_option *o)
 {
-	const char *value = o->value != NULL ? o->value : "";
+	const char *value = o->value != nullptr ? o->value : "";
 	char letter[] = "    ";
 
 	if (o->code < 128)
 		snprintf(letter, sizeof letter, "-%c%s", o->code,
-			 o->name != NULL ? ", " : " ");
-	if (o->name == NULL)
+			 o->name != nullptr ? ", " : " ");
+	if (o->name == nullptr)
 		snprintf(to, size, "%s%s", letter, value);
 	else if (value[0] == '[')
 		snprintf(to, size, "%s--%s[=%s", letter, o->name, value + 1);
@@ -160,7 +160,7 @@ print_all(FILE *to, const struct option_set *o)
 static bool
 is_named(const struct cmd_option *row, const char *word, size_t len)
 {
-	if (row->name == NULL)
+	if (row->name == nullptr)
 		return len == 1 && row->code == word[0];
 	return strlen(row->name) == len && memcmp(row->name, word, len) == 0;
 }
@@ -189,11 +189,11 @@ print_help(FILE *to, const struct cmd_spec *spec, const struct option_set *o,
 	char names[128];
 
 	fprintf(to, "%s\n", spec->usage);
-	for (; c != NULL && c->name != NULL; c++) {
+	for (; c != nullptr && c->name != nullptr; c++) {
 		snprintf(names, sizeof names, "%s %s", c->name, c->args);
 		print_row(to, COLUMN, names, c->text);
 	}
-	if (spec->commands != NULL)
+	if (spec->commands != nullptr)
 		fputc('\n', to);
 	if (is_all)
 		print_all(to, o);
@@ -227,7 +227,7 @@ static void
 offer(const struct word *w, const char *candidate, const char *about)
 {
 	/* After `members=` comes a value, but the shell would add a blank. */
-	if (strchr(candidate, '=') != NULL &&
+	if (strchr(candidate, '=') != nullptr &&
 	    strcmp(w->text + w->done, candidate) == 0)
 		return;
 	printf("%.*s%s\t%s\n", (int)w->done, w->text, candidate, about);
@@ -240,9 +240,9 @@ offer_options(const struct word *w, const struct option_set *o)
 	char text[64];
 
 	for (row = o->rows; row < o->rows + o->count; row++) {
-		if (row->name != NULL)
+		if (row->name != nullptr)
 			snprintf(text, sizeof text, "--%s%s", row->name,
-				 row->value != NULL && row->value[0] != '['
+				 row->value != nullptr && row->value[0] != '['
 					 ? "="
 					 : "");
 		else
@@ -282,7 +282,7 @@ offer_members(struct cmd *c, const struct word *w)
 	char id[24];
 
 	signal(SIGALRM, on_timeout);
-	setitimer(ITIMER_REAL, &limit, NULL);
+	setitimer(ITIMER_REAL, &limit, nullptr);
 	if (cmd_try_configure(c, &err))
 		return;
 	c->client.timeout_ms = ANSWER_MS;
@@ -307,19 +307,19 @@ offer_value(struct cmd *c, struct word w, const char *value)
 	const char *comma = strrchr(w.text + w.done, ',');
 	char text[64];
 
-	if (strstr(value, "FILE") != NULL) {
+	if (strstr(value, "FILE") != nullptr) {
 		puts("FILE");
 		return;
 	}
-	if (strstr(value, "DIR") != NULL) {
+	if (strstr(value, "DIR") != nullptr) {
 		puts("DIR");
 		return;
 	}
-	if (strstr(value, "MEMBER") != NULL) {
+	if (strstr(value, "MEMBER") != nullptr) {
 		offer_members(c, &w);
 		return;
 	}
-	if (comma != NULL && strstr(value, ",...") != NULL)
+	if (comma != nullptr && strstr(value, ",...") != nullptr)
 		w.done = (size_t)(comma + 1 - w.text);
 	value += value[0] == '[';
 	do {
@@ -343,7 +343,7 @@ offer_argument(struct cmd *c, const struct word *w, const char *args, int n)
 		args += len + 1;
 		len = strcspn(args, " ");
 	}
-	if (n > 0 && strstr(args, "...") == NULL)
+	if (n > 0 && strstr(args, "...") == nullptr)
 		return; /* There is no such argument. */
 	snprintf(value, sizeof value, "%.*s", (int)len, args);
 	offer_value(c, *w, value);
@@ -354,9 +354,9 @@ offer_arguments(struct cmd *c, const struct word *w, int count, char **args)
 {
 	const struct cmd_command *command = c->spec->commands;
 
-	if (command == NULL)
+	if (command == nullptr)
 		offer_argument(c, w, c->spec->args, count - 1);
-	for (; command != NULL && command->name != NULL; command++) {
+	for (; command != nullptr && command->name != nullptr; command++) {
 		if (count == 1)
 			offer(w, command->name, command->text);
 		else if (strcmp(command->name, args[0]) == 0)
@@ -375,8 +375,8 @@ static const struct common {
 	size_t at;      /* Where to store the value; 0: see handle_common(). */
 	struct cmd_option row;
 } commons[] = {
-	{CMD_JSON, AT(json), {'J', "json", NULL, "print JSON Lines"}},
-	{CMD_NULL, AT(null), {'0', "null", NULL, "end each entry with NUL"}},
+	{CMD_JSON, AT(json), {'J', "json", nullptr, "print JSON Lines"}},
+	{CMD_NULL, AT(null), {'0', "null", nullptr, "end each entry with NUL"}},
 	{CMD_FORMAT,
 	 AT(format),
 	 {0x1000, "format", "STR", "print each entry in this format"}},
@@ -406,10 +406,10 @@ static const struct common {
 	{CMD_CLIENT,
 	 AT(tls.token_file),
 	 {0x1006, "token-file", "FILE", "bearer token"}},
-	{0, AT(quiet), {'q', "quiet", NULL, "print fewer messages"}},
-	{0, AT(verbose), {'v', "verbose", NULL, "print more messages"}},
-	{0, 0, {'h', "help", NULL, "print help"}},
-	{0, 0, {'V', "version", NULL, "print the version"}},
+	{0, AT(quiet), {'q', "quiet", nullptr, "print fewer messages"}},
+	{0, AT(verbose), {'v', "verbose", nullptr, "print more messages"}},
+	{0, 0, {'h', "help", nullptr, "print help"}},
+	{0, 0, {'V', "version", nullptr, "print the version"}},
 };
 #define FIRST_BRIEF 8
 
@@ -418,7 +418,7 @@ store(struct cmd *c, size_t i, const char *value)
 {
 	void *to = (char *)c + commons[i].at;
 
-	if (commons[i].row.value != NULL)
+	if (commons[i].row.value != nullptr)
 		*(const char **)to = value;
 	else
 		*(bool *)to = true;
@@ -448,9 +448,9 @@ complete(struct cmd *c, const struct option_set *o, int argc, char **argv)
 	int option;
 
 	opterr = 0;
-	while ((option = getopt_long(argc, argv, o->letters, o->longs, NULL)) !=
-	       -1) {
-		if (optarg == NULL || option == '?' || option == ':')
+	while ((option = getopt_long(argc, argv, o->letters, o->longs,
+				     nullptr)) != -1) {
+		if (optarg == nullptr || option == '?' || option == ':')
 			continue;
 		row = find_row(o, option);
 		if (optind == argc) {
@@ -460,7 +460,7 @@ complete(struct cmd *c, const struct option_set *o, int argc, char **argv)
 			return;
 		}
 		/* Note the cluster's address, for completing a member's id. */
-		if (row->name != NULL)
+		if (row->name != nullptr)
 			store_by_name(c,
 				      strcmp(row->name, "join") == 0
 					      ? "endpoints"
@@ -480,7 +480,7 @@ static void
 add(struct option_set *o, const struct cmd_option *row)
 {
 	size_t len = strlen(o->letters);
-	int has_arg = row->value == NULL     ? no_argument
+	int has_arg = row->value == nullptr  ? no_argument
 		      : row->value[0] == '[' ? optional_argument
 					     : required_argument;
 
@@ -489,22 +489,22 @@ add(struct option_set *o, const struct cmd_option *row)
 	if (row->code > 0 && row->code < 128)
 		snprintf(o->letters + len, sizeof o->letters - len, "%c%.*s",
 			 row->code, has_arg, "::");
-	if (row->name != NULL)
+	if (row->name != nullptr)
 		o->longs[o->long_count++] =
-			(struct option){row->name, has_arg, NULL, row->code};
+			(struct option){row->name, has_arg, nullptr, row->code};
 }
 
-/* The program's row for a common option; NULL: none. */
+/* The program's row for a common option; null: none. */
 static const struct cmd_option *
 own_row(const struct cmd_spec *spec, const char *name)
 {
 	const struct cmd_option *own;
 
-	for (own = spec->options; own->text != NULL; own++) {
-		if (own->name != NULL && strcmp(own->name, name) == 0)
+	for (own = spec->options; own->text != nullptr; own++) {
+		if (own->name != nullptr && strcmp(own->name, name) == 0)
 			return own;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* A program lacks a common option that its users would misunderstand. */
@@ -514,7 +514,7 @@ is_refused(const struct cmd_spec *spec, const char *name)
 	char word[NAME_BYTES];
 
 	snprintf(word, sizeof word, "--%s", name);
-	return hints_find(spec->name, word) != NULL;
+	return hints_find(spec->name, word) != nullptr;
 }
 
 static void
@@ -526,11 +526,11 @@ collect_options(struct option_set *o, const struct cmd_spec *spec)
 
 	/* With the colon, getopt reports a missing value and an unknown option
 	 * differently. */
-	*o = (struct option_set){.count = 0};
+	*o = (struct option_set){};
 	snprintf(o->letters, sizeof o->letters,
 		 "%s:", spec->runs_command ? "+" : "");
-	for (own = spec->options; own->text != NULL; own++) {
-		if (own->code != 0 || own->name == NULL)
+	for (own = spec->options; own->text != nullptr; own++) {
+		if (own->code != 0 || own->name == nullptr)
 			add(o, own);
 	}
 	for (i = 0; i < LEN(commons); i++) {
@@ -543,9 +543,9 @@ collect_options(struct option_set *o, const struct cmd_spec *spec)
 		if (is_refused(spec, row.name))
 			continue;
 		own = own_row(spec, row.name);
-		if (own != NULL)
+		if (own != nullptr)
 			row.text = own->text;
-		if (own == NULL || own->code == 0)
+		if (own == nullptr || own->code == 0)
 			add(o, &row);
 	}
 }
@@ -553,20 +553,20 @@ collect_options(struct option_set *o, const struct cmd_spec *spec)
 /* ---- wrong usage ---- */
 
 /* Finish the message; `option` is one that is unknown, or "". */
-_Noreturn static void
+[[noreturn]] static void
 exit_usage(const struct cmd *c, struct cmd_message *m, const char *option)
 {
 	struct option_set o;
-	char *help = NULL;
+	char *help = nullptr;
 	size_t len;
 	FILE *to = open_memstream(&help, &len);
 
-	if (to != NULL) {
+	if (to != nullptr) {
 		collect_options(&o, c->spec);
 		print_help(to, c->spec, &o, true);
 		fclose(to);
 	}
-	guess_explain(m->to, help != NULL ? help : "", option);
+	guess_explain(m->to, help != nullptr ? help : "", option);
 	free(help);
 	fprintf(m->to, "%sTry '%s --help'.\n",
 		journal_prefix(STDERR_FILENO, LOG_ERR), c->spec->name);
@@ -604,7 +604,7 @@ refuse_ambiguous(const struct cmd *c, const struct option_set *o,
 	const struct option *option;
 	size_t len = 0;
 
-	for (option = o->longs; option->name != NULL; option++) {
+	for (option = o->longs; option->name != nullptr; option++) {
 		if (fits(word, option) && len < sizeof names)
 			len += (size_t)snprintf(names + len, sizeof names - len,
 						"%s--%s", len != 0 ? ", " : "",
@@ -622,14 +622,14 @@ refuse_value(const struct cmd *c, const struct option_set *o, const char *word,
 {
 	const struct option *option;
 
-	for (option = o->longs; option->name != NULL; option++) {
+	for (option = o->longs; option->name != nullptr; option++) {
 		if (option->val == optopt && fits(word, option))
 			cmd_usage(c, "option --%s %s%s", option->name,
 				  complaint, data_hint(c));
 	}
 }
 
-_Noreturn static void
+[[noreturn]] static void
 refuse_option(const struct cmd *c, const struct option_set *o, const char *word)
 {
 	const bool is_long = strncmp(word, "--", 2) == 0;
@@ -643,7 +643,7 @@ refuse_option(const struct cmd *c, const struct option_set *o, const char *word)
 	else
 		snprintf(name, sizeof name, "-%c", optopt);
 	hint = hints_find(c->spec->name, name);
-	if (hint != NULL)
+	if (hint != nullptr)
 		cmd_usage(c, "unknown option %s; %s", name, hint);
 	refuse_ambiguous(c, o, word);
 	cmd_message_begin(&m, c, LOG_ERR);
@@ -665,7 +665,7 @@ refuse_foreign(const struct cmd *c, const struct option *option, char **argv)
 	if (strcmp(name + 2, option->name) == 0 || !hints_is_foreign(name))
 		return;
 	hint = hints_find(c->spec->name, name);
-	if (hint != NULL)
+	if (hint != nullptr)
 		cmd_usage(c, "unknown option %s; %s", name, hint);
 	cmd_usage(c,
 		  "unknown option %s, which another program of raftkit has; "
@@ -681,7 +681,7 @@ cmd_check_key_file(const struct cmd *c)
 	const char *path = c->tls.key;
 	char word[256];
 
-	if (path != NULL && path[0] != '\0' && !path_exists(path))
+	if (path != nullptr && path[0] != '\0' && !path_exists(path))
 		cmd_usage(c,
 			  "--key=%s: %s; --key names a TLS private key; for "
 			  "the key of an entry, use -k %s",
@@ -704,7 +704,7 @@ is_repeatable(const struct cmd *c, const struct option_set *o,
 	const int *code;
 
 	for (above = o->rows; above < row; above++) {
-		if (above->code == 0 && above->name == NULL)
+		if (above->code == 0 && above->name == nullptr)
 			return true;
 	}
 	for (code = c->spec->repeatable; *code != 0; code++) {
@@ -720,9 +720,10 @@ remember_value(const struct cmd *c, const struct option_set *o, int option)
 	const struct cmd_option *row = find_row(o, option);
 	struct given *g = &given[row - o->rows];
 
-	if (row->value == NULL || optarg == NULL || is_repeatable(c, o, row))
+	if (row->value == nullptr || optarg == nullptr ||
+	    is_repeatable(c, o, row))
 		return;
-	if (g->value != NULL && strcmp(g->value, optarg) != 0)
+	if (g->value != nullptr && strcmp(g->value, optarg) != 0)
 		g->replaced = g->value;
 	g->row = *row;
 	g->value = optarg;
@@ -737,14 +738,14 @@ cmd_note_replaced(const struct cmd *c)
 		const char letter[] = {(char)g->row.code, '\0'};
 		const bool is_short = g->row.code < 128;
 
-		if (g->replaced != NULL)
+		if (g->replaced != nullptr)
 			cmd_note(c,
 				 "%s%s takes one value: '%s' is ignored, and "
 				 "'%s' applies",
 				 is_short ? "-" : "--",
 				 is_short ? letter : g->row.name, g->replaced,
 				 g->value);
-		g->replaced = NULL;
+		g->replaced = nullptr;
 	}
 }
 
@@ -760,7 +761,7 @@ handle_common(struct cmd *c, const struct option_set *o, int option)
 		return false;
 	if (commons[i].at != 0) {
 		store(c, i, optarg);
-		if (option == OPTION_KEY && strchr(o->letters, 'k') != NULL)
+		if (option == OPTION_KEY && strchr(o->letters, 'k') != nullptr)
 			cmd_check_key_file(c);
 	} else if (option == 't') {
 		c->client.timeout_ms = cmd_duration_ms(c, "-t", optarg);

@@ -21,8 +21,8 @@ struct cmd_spec;
 struct cmd_option {
 	int code; /* What cmd_option() returns: its letter, or 0x2000 or more.
 		   * 0: the row only replaces the text of a common option. */
-	const char *name;  /* NULL: it has only a letter. */
-	const char *value; /* NULL: none; `[WORD]`: it may be left out. */
+	const char *name;  /* Null: it has only a letter. */
+	const char *value; /* Null: none; `[WORD]`: it may be left out. */
 	const char *text;  /* A row with only a text is a heading. */
 };
 
@@ -38,7 +38,7 @@ struct cmd_command {
  * on --help, --version and wrong usage. */
 int cmd_option(struct cmd *c, int argc, char **argv);
 
-/* As cmd_option(), for a program that runs a command: `*name`, NULL at first,
+/* As cmd_option(), for a program that runs a command: `*name`, null at first,
  * becomes the argument before it. Options may come before or after the name. In
  * the end `optind` is at the command. Exits if the name or the command is
  * missing. */

@@ -178,9 +178,9 @@ cmd_print_escaped(FILE *to, const void *data, size_t len)
 static void
 begin_message(struct cmd_message *m)
 {
-	*m = (struct cmd_message){.text = NULL};
+	*m = (struct cmd_message){};
 	m->to = open_memstream(&m->text, &m->len);
-	if (m->to == NULL)
+	if (m->to == nullptr)
 		abort();
 }
 
@@ -294,7 +294,7 @@ cmd_print_word(const char *option, const char *value)
 	const size_t size = 4 * strlen(value) + sizeof "...";
 	char *word = malloc(size);
 
-	if (word == NULL)
+	if (word == nullptr)
 		abort();
 	printf(" %s%s", option, rk_shell_word(value, word, size));
 	free(word);
@@ -350,7 +350,7 @@ suggests_client(const char *hint)
 	size_t i;
 
 	for (i = 0; i < sizeof commands / sizeof *commands; i++) {
-		if (strstr(hint, commands[i]) != NULL)
+		if (strstr(hint, commands[i]) != nullptr)
 			return true;
 	}
 	return false;
@@ -453,7 +453,7 @@ cmd_error(struct rk_error *err, enum rk_code code, const char *hint,
 	va_start(args, format);
 	vsnprintf(err->text, sizeof err->text, format, args);
 	va_end(args);
-	if (hint != NULL)
+	if (hint != nullptr)
 		snprintf(err->hint, sizeof err->hint, "%s", hint);
 	return code;
 }

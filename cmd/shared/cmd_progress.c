@@ -28,7 +28,7 @@ cmd_nap(uint64_t ms)
 {
 	struct timespec t = {(time_t)(ms / 1000), (long)(ms % 1000) * 1000000};
 
-	nanosleep(&t, NULL);
+	nanosleep(&t, nullptr);
 }
 
 /* ---- how much this process has read ---- */
@@ -47,7 +47,7 @@ bytes_read(void)
 	FILE *f = fopen("/proc/self/io", "re");
 	uint64_t bytes = 0;
 
-	if (f != NULL) {
+	if (f != nullptr) {
 		if (fscanf(f, "rchar: %" SCNu64, &bytes) != 1)
 			bytes = 0;
 		fclose(f);
@@ -64,7 +64,7 @@ poll_reads(void *user)
 	if (bytes < r->seen + NOISE_BYTES)
 		return;
 	r->seen = bytes;
-	cmd_progress_at(bytes - r->before, r->total, NULL);
+	cmd_progress_at(bytes - r->before, r->total, nullptr);
 }
 
 void
@@ -80,7 +80,7 @@ cmd_progress_reads(const struct cmd *c, const char *what, const char *path,
 	if (!cmd_progress(c, most > 0 ? "%s %s, at most %s" : "%s %s", what,
 			  path, size))
 		return;
-	cmd_progress_look(NULL, NULL);
+	cmd_progress_look(nullptr, nullptr);
 	reads = (struct reads){.before = bytes_read()};
 	reads.seen = reads.before;
 	if (most == 0 && stat(path, &s) == 0 && S_ISREG(s.st_mode))
@@ -103,7 +103,7 @@ bytes_in(const char *path, const char *name, const char *end, size_t *count)
 	*count = 0;
 	snprintf(dir, sizeof dir, "%s/%s", path, name);
 	d = opendir(dir);
-	while (d != NULL && (item = readdir(d)) != NULL) {
+	while (d != nullptr && (item = readdir(d)) != nullptr) {
 		len = strlen(item->d_name);
 		if (len < strlen(end) ||
 		    strcmp(item->d_name + len - strlen(end), end) != 0 ||
@@ -113,7 +113,7 @@ bytes_in(const char *path, const char *name, const char *end, size_t *count)
 		bytes += (uint64_t)s.st_size;
 		++*count;
 	}
-	if (d != NULL)
+	if (d != nullptr)
 		closedir(d);
 	return bytes;
 }
@@ -161,9 +161,9 @@ stream(intptr_t fd, int mode)
 	const cookie_io_functions_t calls = {.write = write_stream};
 	FILE *f = fopencookie((void *)fd, "w", calls);
 
-	if (f == NULL)
+	if (f == nullptr)
 		abort();
-	setvbuf(f, NULL, mode, 0);
+	setvbuf(f, nullptr, mode, 0);
 	return f;
 }
 
@@ -209,7 +209,7 @@ intercept_streams(void (*before)(int fd), void (*after)(char last))
 
 struct work {
 	char what[TEXT_BYTES]; /* "reading data/1" */
-	const char *unit;      /* "entries"; NULL: bytes. */
+	const char *unit;      /* "entries"; null: bytes. */
 	uint64_t total;        /* 0: not known. */
 	uint64_t since_ms;     /* When it began. */
 	/* The latest progress and its time; and the same a few seconds ago. */
@@ -265,7 +265,7 @@ add_amount(const struct work *w, char *text, size_t len, uint64_t n)
 {
 	char size[64];
 
-	if (w->unit != NULL)
+	if (w->unit != nullptr)
 		return add(text, len, "%" PRIu64, n);
 	size_format(size, n, " ");
 	return add(text, len, "%s", size);
@@ -314,7 +314,7 @@ work_describe(const struct work *w, uint64_t now_ms, char text[TEXT_BYTES])
 		if (has_total)
 			len = add_amount(w, text, add(text, len, " of "),
 					 w->total);
-		if (w->unit != NULL)
+		if (w->unit != nullptr)
 			len = add(text, len, " %s", w->unit);
 	}
 	len = add_speed(w, text, len, now_ms);
@@ -472,7 +472,7 @@ run(void *arg)
 	for (;;) {
 		cmd_nap(EVERY_MS);
 		pthread_mutex_lock(&p.lock);
-		if (p.look != NULL)
+		if (p.look != nullptr)
 			p.look(p.user);
 		now_ms = clock_now_ms();
 		work_update(&p.work, now_ms, p.done, p.total, p.unit);
@@ -497,11 +497,11 @@ start(const struct cmd *c)
 	make_lock();
 	if (!intercept_streams(before_output, after_output))
 		return;
-	pthread_atfork(NULL, NULL, after_fork);
+	pthread_atfork(nullptr, nullptr, after_fork);
 	atexit(cmd_progress_end);
 	intercept(SIGINT);
 	intercept(SIGTERM);
-	p.is_on = thread_start(&thread, run, NULL, &ignored) == RK_OK;
+	p.is_on = thread_start(&thread, run, nullptr, &ignored) == RK_OK;
 }
 
 /* ---- for the program ---- */
@@ -559,6 +559,6 @@ cmd_progress_end(void)
 	pthread_mutex_lock(&p.lock);
 	erase(0);
 	p.is_working = false;
-	p.look = NULL;
+	p.look = nullptr;
 	pthread_mutex_unlock(&p.lock);
 }

@@ -21,7 +21,7 @@ bool cmd_progress(const struct cmd *c, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
 /* Report progress: `done` of `total`, which is 0 if unknown. `unit` is a
- * word such as "entries"; NULL: these are bytes. */
+ * word such as "entries"; null: these are bytes. */
 void cmd_progress_at(uint64_t done, uint64_t total, const char *unit);
 
 /* Begin an operation that reads the file at `path`, or at most `most` bytes in

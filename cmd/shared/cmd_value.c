@@ -43,7 +43,7 @@ parse_unix(const char *text, uint64_t *time_ms)
 	if (len == 0 || len > 15 ||
 	    *date_read_fraction(digits + len, &fraction_ms) != '\0')
 		return false;
-	n = strtoull(digits, NULL, 10);
+	n = strtoull(digits, nullptr, 10);
 	if (*text != '@' && n < UNIX_MIN)
 		return false;
 	*time_ms = n < UNIX_MIN * 1000 ? n * 1000 + (uint64_t)fraction_ms : n;
@@ -104,7 +104,7 @@ parse_recent_time(const char *text, uint64_t *time_ms)
 
 	if (is_yesterday || strncmp(text, "today ", strlen("today ")) == 0)
 		text = strchr(text, ' ');
-	return strchr(text, ':') != NULL &&
+	return strchr(text, ':') != nullptr &&
 	       parse_time_of_day(text + strspn(text, " "),
 				 is_yesterday ? -1 : 0, time_ms);
 }
@@ -121,7 +121,7 @@ cmd_time_ms(const struct cmd *c, const char *what, const char *text)
 	    parse_day(text, (time_t)(now_ms / 1000), &time_ms) ||
 	    parse_recent_time(text, &time_ms))
 		return time_ms;
-	if (!isdigit((unsigned char)*text) || strpbrk(text, "-:") != NULL)
+	if (!isdigit((unsigned char)*text) || strpbrk(text, "-:") != nullptr)
 		cmd_usage(c,
 			  "%s: '%s' is not a time like 2026-11-23, '2026-11-23 "
 			  "22:00', 22:00, "
@@ -130,7 +130,7 @@ cmd_time_ms(const struct cmd *c, const char *what, const char *text)
 			  what, text);
 	snprintf(ago, sizeof ago, "%s", text);
 	end = strstr(ago, " ago");
-	if (end != NULL && end[strlen(" ago")] == '\0')
+	if (end != nullptr && end[strlen(" ago")] == '\0')
 		*end = '\0';
 	ago_ms = cmd_duration_ms(c, what, ago);
 	return ago_ms < now_ms ? now_ms - ago_ms : 1;

@@ -11,28 +11,28 @@ bool
 conditions_add(const struct cmd *c, struct conditions *to, const char *what,
 	       const char *text, size_t len)
 {
-	size_t before = to->text != NULL ? strlen(to->text) : 0;
+	size_t before = to->text != nullptr ? strlen(to->text) : 0;
 	struct rk_error err;
 	char *equals;
 	char *line;
 
 	to->text = realloc(to->text, before + len + 2);
-	if (to->text == NULL)
+	if (to->text == nullptr)
 		abort();
 	line = to->text + before;
 	memcpy(line, text, len);
 	line[len] = '\0';
 	equals = strrchr(line, '=');
-	(void)cmd_number(c, what, equals != NULL ? equals + 1 : line, 0,
+	(void)cmd_number(c, what, equals != nullptr ? equals + 1 : line, 0,
 			 CMD_NUMBER_MAX);
-	if (equals != NULL) {
+	if (equals != nullptr) {
 		*equals = '\0';
 		if (rk_key_check(line, &err))
 			cmd_usage(c, "%s: %s", what, err.text);
 		*equals = '=';
 	}
 	memcpy(line + len, "\n", 2);
-	return equals != NULL;
+	return equals != nullptr;
 }
 
 void
@@ -41,7 +41,8 @@ conditions_add_fence(const struct cmd *c, struct conditions *to)
 	const char *text = getenv(FENCE);
 	size_t len;
 
-	for (; text != NULL && *text != '\0'; text += len + (text[len] != 0)) {
+	for (; text != nullptr && *text != '\0';
+	     text += len + (text[len] != 0)) {
 		len = strcspn(text, "\n");
 		if (len == 0)
 			continue;
@@ -57,7 +58,7 @@ conditions_cluster(const struct conditions *all)
 {
 	const char *id = getenv(FENCE "_CLUSTER");
 
-	return all->is_fenced && id != NULL && id[0] != '\0' ? id : NULL;
+	return all->is_fenced && id != nullptr && id[0] != '\0' ? id : nullptr;
 }
 
 bool
@@ -65,7 +66,7 @@ conditions_explain(const struct conditions *all, const struct rk_client *client,
 		   rk_index there, struct rk_error *err)
 {
 	const bool is_elsewhere = err->code == RK_DENIED &&
-				  conditions_cluster(all) != NULL &&
+				  conditions_cluster(all) != nullptr &&
 				  rk_client_met_other_cluster(client);
 	const bool has_failed = all->is_fenced && there != RK_KEY_NO_INDEX;
 

@@ -11,7 +11,7 @@
 #include "shared/cmd.h"
 
 struct conditions {
-	/* One on each line, as for struct rk_keyed; NULL: there are none. The
+	/* One on each line, as for struct rk_keyed; null: there are none. The
 	 * owner frees it. */
 	char *text;
 	bool is_fenced; /* RAFT_IF has conditions. */
@@ -25,7 +25,7 @@ bool conditions_add(const struct cmd *c, struct conditions *to,
 /* Add the conditions in RAFT_IF. Exits if one is invalid. */
 void conditions_add_fence(const struct cmd *c, struct conditions *to);
 
-/* The cluster that has granted the locks in RAFT_IF; NULL: not known. */
+/* The cluster that has granted the locks in RAFT_IF; null: not known. */
 const char *conditions_cluster(const struct conditions *all);
 
 /* Add a hint to the error of an append if the fence may be its cause, as

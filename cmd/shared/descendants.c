@@ -43,14 +43,14 @@ read_process(const char *pid, struct process *p)
 
 	snprintf(path, sizeof path, "/proc/%.10s/stat", pid);
 	file = fopen(path, "re");
-	if (file == NULL)
+	if (file == nullptr)
 		return false;
 	/* `PID (NAME) STATE PARENT GROUP ...`, and the name may have any
 	 * character, even a newline. Field 20 is the number of threads. */
 	text[fread(text, 1, sizeof text - 1, file)] = '\0';
 	fclose(file);
 	rest = strrchr(text, ')');
-	if (rest == NULL ||
+	if (rest == nullptr ||
 	    sscanf(rest,
 		   ") %c %d %d %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s "
 		   "%*s %*s %d",
@@ -84,19 +84,19 @@ static void
 list_processes(struct processes *all)
 {
 	const struct dirent *entry;
-	DIR *dir = has_own_proc() ? opendir("/proc") : NULL;
+	DIR *dir = has_own_proc() ? opendir("/proc") : nullptr;
 
-	*all = (struct processes){.rows = NULL};
-	if (dir == NULL)
+	*all = (struct processes){};
+	if (dir == nullptr)
 		return;
-	while ((entry = readdir(dir)) != NULL) {
+	while ((entry = readdir(dir)) != nullptr) {
 		if (!isdigit((unsigned char)entry->d_name[0]))
 			continue;
 		if (all->count == all->capacity) {
 			all->capacity = all->capacity * 2 + 64;
 			all->rows = reallocarray(all->rows, all->capacity,
 						 sizeof *all->rows);
-			if (all->rows == NULL)
+			if (all->rows == nullptr)
 				abort();
 		}
 		all->count +=
@@ -107,7 +107,7 @@ list_processes(struct processes *all)
 		qsort(all->rows, all->count, sizeof *all->rows, compare);
 }
 
-/* The child of `root` that is `p`, or an ancestor of `p`; or NULL. */
+/* The child of `root` that is `p`, or an ancestor of `p`; or null. */
 static const struct process *
 child_above(const struct processes *all, const struct process *p, pid_t root)
 {
@@ -115,11 +115,11 @@ child_above(const struct processes *all, const struct process *p, pid_t root)
 	size_t steps = 0;
 
 	/* The list is not read atomically, so it could have a cycle. */
-	while (p != NULL && p->parent != root && steps++ < all->count) {
+	while (p != nullptr && p->parent != root && steps++ < all->count) {
 		key.pid = p->parent;
 		p = bsearch(&key, all->rows, all->count, sizeof key, compare);
 	}
-	return p != NULL && p->parent == root ? p : NULL;
+	return p != nullptr && p->parent == root ? p : nullptr;
 }
 
 /* Like descendants_signal(), and return the number of descendants. */
@@ -136,7 +136,7 @@ signal_and_count(pid_t root, pid_t group, int number)
 	list_processes(&all);
 	has_group = all.count == 0 && group != 0;
 	for (i = 0; i < all.count; i++) {
-		if (child_above(&all, &all.rows[i], root) == NULL)
+		if (child_above(&all, &all.rows[i], root) == nullptr)
 			continue;
 		count.all++;
 		count.foreign += kill(all.rows[i].pid, 0) < 0 && errno == EPERM;
@@ -170,7 +170,7 @@ descendants_signal_other_groups(int number)
 		const struct process *const child =
 			child_above(&all, &all.rows[i], self);
 
-		count += child != NULL && child->group != group &&
+		count += child != nullptr && child->group != group &&
 			 kill(all.rows[i].pid, number) == 0;
 	}
 	free(all.rows);
@@ -184,11 +184,11 @@ static bool
 kill_children(void)
 {
 	FILE *file = has_own_proc() ? fopen("/proc/thread-self/children", "re")
-				    : NULL;
+				    : nullptr;
 	bool has_killed = false;
 	int pid;
 
-	if (file == NULL)
+	if (file == nullptr)
 		return false;
 	while (fscanf(file, "%d", &pid) == 1)
 		has_killed |= kill(pid, SIGKILL) == 0;
@@ -210,7 +210,7 @@ descendants_kill(pid_t root, pid_t group, const struct cmd_cleanup *cleanup)
 			    (cmd_cleanup_is_due(cleanup) ? left.foreign : 0))
 			return;
 		cmd_nap(KILL_AGAIN_MS);
-		while (waitpid(-1, NULL, WNOHANG) > 0)
+		while (waitpid(-1, nullptr, WNOHANG) > 0)
 			continue;
 	}
 }

@@ -16,7 +16,7 @@
 void descendants_signal(pid_t root, pid_t group, int number);
 
 /* Kill all descendants, and return when none is left. But those of other users
- * must not delay `cleanup` beyond the lease. It may be NULL. */
+ * must not delay `cleanup` beyond the lease. It may be null. */
 void descendants_kill(pid_t root, pid_t group,
 		      const struct cmd_cleanup *cleanup);
 

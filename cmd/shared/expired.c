@@ -32,7 +32,7 @@ is_same(const char *found, const char *session)
 	const char *dot = strchr(found, '.');
 
 	return strcmp(found, session) == 0 ||
-	       (dot != NULL && strcmp(dot + 1, session) == 0 &&
+	       (dot != nullptr && strcmp(dot + 1, session) == 0 &&
 		strlen(session) == RANDOM_ID_BYTES &&
 		strspn(session, "0123456789abcdef") == RANDOM_ID_BYTES);
 }
@@ -43,7 +43,7 @@ on_entry(void *user, const struct rk_entry *entry)
 	struct search *s = user;
 
 	s->last = entry->index;
-	if (entry->session == NULL || entry->repeat != 0)
+	if (entry->session == nullptr || entry->repeat != 0)
 		return true;
 	if (entry->seq > s->number && is_same(entry->session, s->session))
 		s->number = entry->seq;
@@ -51,7 +51,7 @@ on_entry(void *user, const struct rk_entry *entry)
 	return true;
 }
 
-/* Read the entries of `key`, or all if it is NULL, from the last entry of the
+/* Read the entries of `key`, or all if it is null, from the last entry of the
  * session on. Returns false if a read has failed. */
 static bool
 search_key(struct rk_client *client, struct search *s, const char *key)
@@ -72,8 +72,8 @@ search_key(struct rk_client *client, struct search *s, const char *key)
 		if (rk_client_read_keys(client, &what, &keys, on_entry, s,
 					&ignored))
 			return false;
-		if (s->number != 0 ||
-		    (key == NULL && s->last != 0 && s->last < (uint64_t)window))
+		if (s->number != 0 || (key == nullptr && s->last != 0 &&
+				       s->last < (uint64_t)window))
 			break;
 	}
 	return true;
@@ -85,9 +85,9 @@ static bool
 search(struct rk_client *client, struct search *s, const char *key,
        uint64_t least)
 {
-	if (key != NULL && search_key(client, s, key) && s->number >= least)
+	if (key != nullptr && search_key(client, s, key) && s->number >= least)
 		return true;
-	return search_key(client, s, NULL);
+	return search_key(client, s, nullptr);
 }
 
 /* Whether the cluster would recognize a repeat of the session's entries. */

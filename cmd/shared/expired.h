@@ -1,6 +1,6 @@
 /* expired.h - find in the log what a session that has expired has appended.
  *
- * `key` is the key of the session's latest entries. If it is NULL, the search
+ * `key` is the key of the session's latest entries. If it is null, the search
  * downloads the entries of all keys. */
 
 #ifndef SHARED_EXPIRED_H

@@ -46,14 +46,14 @@ cmd_guard_timer_set(int fd, uint64_t at_ms)
 		/* Zero would disarm the timer. */
 		when.it_value.tv_nsec = (long)(at_ms % 1000) * 1000000 + 1;
 	}
-	timerfd_settime(fd, TFD_TIMER_ABSTIME, &when, NULL);
+	timerfd_settime(fd, TFD_TIMER_ABSTIME, &when, nullptr);
 }
 
-/* Call this when the command's processes are gone. `cleanup` may be NULL. */
+/* Call this when the command's processes are gone. `cleanup` may be null. */
 static void
 clean_up(struct cmd_cleanup *cleanup)
 {
-	if (cleanup != NULL && !cmd_cleanup_run(cleanup))
+	if (cleanup != nullptr && !cmd_cleanup_run(cleanup))
 		descendants_kill(getpid(), 0, cleanup);
 }
 
@@ -99,7 +99,7 @@ find_descriptors(struct request *r, int *fields[PACKET_DESCRIPTORS])
 static void
 send_request(const struct cmd_guard *g, struct request *r)
 {
-	int *fields[PACKET_DESCRIPTORS], fds[PACKET_DESCRIPTORS] = {0};
+	int *fields[PACKET_DESCRIPTORS], fds[PACKET_DESCRIPTORS] = {};
 	const size_t count = find_descriptors(r, fields);
 
 	for (size_t i = 0; i < count; i++)
@@ -159,7 +159,7 @@ reap_ended(void)
 {
 	pid_t pid;
 
-	while ((pid = waitpid(-1, NULL, WNOHANG)) > 0)
+	while ((pid = waitpid(-1, nullptr, WNOHANG)) > 0)
 		continue;
 	return pid == 0;
 }
@@ -180,7 +180,7 @@ await_child(const struct guard *g, int fd, int wait_ms)
 
 /* Stay with the processes that a run has left, until they or the program end.
  * The later guards are descendants, too, and have this process group. */
-_Noreturn static void
+[[noreturn]] static void
 keep_leftovers(const struct guard *g)
 {
 	bool is_over = false;
@@ -322,7 +322,7 @@ reap(struct guard *g)
 		/* Only a command that ends by itself may leave processes, and
 		 * only if they cannot undo a cleanup. */
 		if (g->result.is_lost || g->is_told || WIFSIGNALED(status) ||
-		    g->cleanup != NULL) {
+		    g->cleanup != nullptr) {
 			limit_grace(g);
 			terminate(g);
 		} else {
@@ -391,7 +391,7 @@ step(struct guard *g)
 }
 
 /* Be the guard until the other end of `fd` is closed. */
-_Noreturn static void
+[[noreturn]] static void
 serve(const struct cmd_guard *options, int fd, int lifeline)
 {
 	struct guard g = {.program = fd,
@@ -407,7 +407,7 @@ serve(const struct cmd_guard *options, int fd, int lifeline)
 	/* Signals for the program's group are not for the guard. */
 	setpgid(0, 0);
 	sigfillset(&set);
-	sigprocmask(SIG_SETMASK, &set, NULL);
+	sigprocmask(SIG_SETMASK, &set, nullptr);
 	sigemptyset(&set);
 	sigaddset(&set, SIGCHLD);
 	g.signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
@@ -459,7 +459,7 @@ cmd_guard_start(const struct cmd_guard *g, const char *fence,
 		.type = REQUEST_START, .deadlines = deadlines, .task = *task};
 
 	snprintf(r.fence, sizeof r.fence, "%s", fence);
-	if (g->cleanup != NULL)
+	if (g->cleanup != nullptr)
 		cmd_cleanup_arm(g->cleanup, fence);
 	send_request(g, &r);
 }
@@ -491,7 +491,7 @@ cmd_guard_poll(struct cmd_guard *g, struct cmd_result *result)
 		*result = r.result;
 		/* Reap the earlier guards that have ended. */
 		while (r.guard != g->pid &&
-		       waitpid(-g->group, NULL, WNOHANG) > 0)
+		       waitpid(-g->group, nullptr, WNOHANG) > 0)
 			continue;
 		g->pid = r.guard;
 		/* The guard may have found the cleanup reserved. */
@@ -500,7 +500,7 @@ cmd_guard_poll(struct cmd_guard *g, struct cmd_result *result)
 	}
 	if (len < 0 && (errno == EAGAIN || errno == EINTR))
 		return false;
-	if (g->cleanup == NULL || cmd_cleanup_reserve(g->cleanup))
+	if (g->cleanup == nullptr || cmd_cleanup_reserve(g->cleanup))
 		descendants_kill(getpid(), 0, g->cleanup);
 	/* Once the guard is reaped, its children are those of this process. */
 	cmd_guard_close(g);
@@ -512,12 +512,12 @@ cmd_guard_poll(struct cmd_guard *g, struct cmd_result *result)
 bool
 cmd_guard_kill_command(const struct cmd_guard *g)
 {
-	bool may_run = g->cleanup == NULL || cmd_cleanup_reserve(g->cleanup);
+	bool may_run = g->cleanup == nullptr || cmd_cleanup_reserve(g->cleanup);
 
 	if (may_run)
 		descendants_kill(g->pid, 0, g->cleanup);
 	/* cmd_guard_poll() then runs the cleanup in the guard's place. */
-	kill(g->pid, may_run && g->cleanup != NULL ? SIGKILL : SIGCONT);
+	kill(g->pid, may_run && g->cleanup != nullptr ? SIGKILL : SIGCONT);
 	return may_run;
 }
 
@@ -541,7 +541,7 @@ cmd_guard_close(struct cmd_guard *g)
 	g->fd = -1;
 	if (g->separates_runs)
 		close(g->lifeline);
-	waitpid(g->pid, NULL, 0);
-	while (g->separates_runs && waitpid(-g->group, NULL, 0) > 0)
+	waitpid(g->pid, nullptr, 0);
+	while (g->separates_runs && waitpid(-g->group, nullptr, 0) > 0)
 		continue;
 }

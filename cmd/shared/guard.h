@@ -37,7 +37,7 @@ struct cmd_guard {
 	 * ended: no other process would release the lock. */
 	void (*orphaned)(void *user, const char *fence);
 	void *user;
-	struct cmd_cleanup *cleanup; /* NULL: none. Only for a single run. */
+	struct cmd_cleanup *cleanup; /* Null: none. Only for a single run. */
 	/* The processes that a run leaves belong to no later run. They get a
 	 * guard of their own, which terminates them when the program ends. */
 	bool separates_runs;

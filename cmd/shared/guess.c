@@ -49,14 +49,14 @@ is_typo(const char *typed, const char *name, size_t edits)
 	       (edits <= 2 && strncmp(typed, name, 2) == 0);
 }
 
-/* The name of the option in [at, end) that `typed` misspells; NULL: none. */
+/* The name of the option in [at, end) that `typed` misspells; null: none. */
 static const char *
 find_meant(const char *at, const char *end, const char *typed)
 {
 	size_t fewest = SIZE_MAX, edits;
-	const char *meant = NULL;
+	const char *meant = nullptr;
 
-	while ((at = strstr(at, " --")) != NULL && at < end) {
+	while ((at = strstr(at, " --")) != nullptr && at < end) {
 		at += 3;
 		edits = edit_distance(typed, at, strspn(at, NAME_LETTERS));
 		if (edits != 0 && edits < fewest && is_typo(typed, at, edits)) {
@@ -103,24 +103,24 @@ next_paragraph(const char *at)
 {
 	const char *gap = strstr(at, "\n\n");
 
-	return gap != NULL ? gap + 2 : at + strlen(at);
+	return gap != nullptr ? gap + 2 : at + strlen(at);
 }
 
 void
 guess_explain(FILE *to, const char *help, const char *option)
 {
 	const char *second = next_paragraph(help), *last = second;
-	const char *meant = NULL;
+	const char *meant = nullptr;
 
 	while (*next_paragraph(last) != '\0')
 		last = next_paragraph(last);
 	if (strncmp(option, "--", 2) == 0)
 		meant = find_meant(second, last, option + 2);
-	if (meant != NULL)
+	if (meant != nullptr)
 		fprintf(to, "; did you mean --%.*s?",
 			(int)strspn(meant, NAME_LETTERS), meant);
 	fputc('\n', to);
-	if (meant != NULL && is_slip(option + 2, meant))
+	if (meant != nullptr && is_slip(option + 2, meant))
 		return;
 	/* In the journal, each line would be an error of its own. */
 	if (journal_prefix(STDERR_FILENO, LOG_ERR)[0] == '\0') {

@@ -74,7 +74,7 @@ hints_find(const char *program, const char *word)
 		    has_word(hints[i].words, word))
 			return hints[i].text;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* tests/programs/hints.bats checks this list against every program's help. */

@@ -3,10 +3,8 @@
 #ifndef SHARED_HINTS_H
 #define SHARED_HINTS_H
 
-#include <stdbool.h>
-
 /* The advice for an option or argument that `program` has refused, such as
- * `-P` or `--tail`; NULL: there is none. A common option that has advice is
+ * `-P` or `--tail`; null: there is none. A common option that has advice is
  * refused, too. */
 const char *hints_find(const char *program, const char *word);
 

@@ -73,8 +73,8 @@ lease_at_ms(const struct cmd_lease *l, unsigned percent)
 static uint64_t
 lease_kill_ms(const struct cmd_lease *l, unsigned percent)
 {
-	return lease_at_ms(l, l->after != NULL ? percent - CLEANUP_PERCENT
-					       : percent);
+	return lease_at_ms(l, l->after != nullptr ? percent - CLEANUP_PERCENT
+						  : percent);
 }
 
 static struct cmd_deadlines
@@ -141,7 +141,8 @@ handle_signal(struct cmd_hold *h, int number)
 	switch (number) {
 	case SIGTSTP:
 		/* A suspended holder would lose its lock. */
-		if (!h->is_running && h->lease.lock == NULL && !h->is_borrower)
+		if (!h->is_running && h->lease.lock == nullptr &&
+		    !h->is_borrower)
 			raise(SIGSTOP);
 		break;
 	case SIGTTIN:
@@ -205,7 +206,7 @@ on_event(void *user)
 	return RK_WATCH_CANCEL;
 }
 
-_Noreturn static void
+[[noreturn]] static void
 fail(const struct cmd *c, const struct rk_error *err)
 {
 	cmd_fail(c, err);
@@ -220,7 +221,7 @@ reopen_client(struct cmd_hold *h)
 	struct rk_error err;
 
 	rk_client_close(*client);
-	*client = NULL;
+	*client = nullptr;
 	if (h->idle_signal != 0
 		    ? cmd_open_last_client(&c->client, &c->tls, client, &err)
 		    : cmd_open_client(&c->client, &c->tls, client, &err))
@@ -294,7 +295,7 @@ void
 cmd_hold_borrow(struct cmd_hold *h, struct rk_lock *lock)
 {
 	h->lease.lock = lock;
-	if (lock != NULL)
+	if (lock != nullptr)
 		note_lock(&h->lease);
 }
 
@@ -312,7 +313,7 @@ cmd_hold_acquire(struct cmd_hold *h, bool no_wait, struct rk_error *err)
 		.user = h};
 	enum rk_code rc = RK_FAILED;
 
-	assert(l->lock == NULL);
+	assert(l->lock == nullptr);
 	h->is_ending = false;
 	if (h->idle_signal == 0) {
 		cmd_progress(h->cmd, "waiting for the cluster");
@@ -322,7 +323,7 @@ cmd_hold_acquire(struct cmd_hold *h, bool no_wait, struct rk_error *err)
 	if (!rc)
 		note_lock(l);
 	if (h->idle_signal != 0)
-		return cmd_error(err, RK_FAILED, NULL, "interrupted");
+		return cmd_error(err, RK_FAILED, nullptr, "interrupted");
 	if (rc == RK_UNKNOWN)
 		snprintf(err->hint, sizeof err->hint,
 			 "the command was not run. If the lock was acquired "
@@ -349,13 +350,13 @@ cmd_hold_release(struct cmd_hold *h)
 	struct rk_error err;
 	enum rk_code rc;
 
-	if (l->lock == NULL || l->replaces != 0)
+	if (l->lock == nullptr || l->replaces != 0)
 		return true;
 	lease_update(l);
 	end_ms = lease_at_ms(l, 100);
 	cmd_hold_set_deadline(h, end_ms > least_ms ? end_ms : least_ms);
 	rc = rk_lock_release(l->client, l->lock, &err);
-	l->lock = NULL;
+	l->lock = nullptr;
 	if (rc && rc != RK_REJECTED && !h->result.is_lost)
 		cmd_warn(h->cmd, "%s\n  the lock was not released; it %s",
 			 err.text, lease_fate(l));
@@ -381,7 +382,7 @@ give_up(struct cmd_hold *h)
 static void
 allow_cleanup(struct cmd_hold *h)
 {
-	if (h->guard.cleanup != NULL)
+	if (h->guard.cleanup != nullptr)
 		cmd_cleanup_allow(h->guard.cleanup,
 				  lease_at_ms(&h->lease, KILL_PERCENT));
 }
@@ -426,7 +427,7 @@ start_command(const struct cmd_hold *h, struct cmd_deadlines deadlines,
 {
 	struct cmd_task own = {.input = -1};
 
-	if (task != NULL)
+	if (task != nullptr)
 		own = *task;
 	snprintf(own.variables[CMD_TASK_VARIABLES - 1], sizeof own.variables[0],
 		 FENCE_CLUSTER "=%s", rk_client_cluster(h->lease.client));
@@ -450,7 +451,7 @@ cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task)
 	}
 	h->is_running = true;
 	h->run_signal = 0;
-	h->result = (struct cmd_result){.status = 0};
+	h->result = (struct cmd_result){};
 	if (lease_update(l))
 		deadlines = lease_deadlines(l);
 	allow_cleanup(h);
@@ -469,7 +470,7 @@ cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task)
 	lease_update(l);
 	h->is_ending = true;
 	h->result.is_lost |= is_killed || l->state.is_deleted;
-	if (h->result.error != 0 && task == NULL)
+	if (h->result.error != 0 && task == nullptr)
 		cmd_warn(h->cmd, "%s: %s", h->guard.command[0],
 			 strerror(h->result.error));
 	if (!h->result.is_lost)
@@ -527,7 +528,7 @@ open_signals(sigset_t *before)
 	for (i = 0; i < sizeof others / sizeof others[0]; i++)
 		sigdelset(&set, others[i]);
 	for (n = 1; n <= SIGRTMAX; n++) {
-		if (sigaction(n, NULL, &action) == 0 &&
+		if (sigaction(n, nullptr, &action) == 0 &&
 		    action.sa_handler == SIG_IGN)
 			sigdelset(&set, n);
 	}
@@ -553,7 +554,7 @@ release_orphaned(void *user, const char *fence)
 	snprintf(h->lease.key, sizeof h->lease.key, "%.*s",
 		 (int)(equals - fence), fence);
 	options.timeout_ms = h->lease.ttl_ms;
-	if (getenv(FENCE_CLUSTER) != NULL)
+	if (getenv(FENCE_CLUSTER) != nullptr)
 		options.cluster = getenv(FENCE_CLUSTER);
 	if (cmd_open_client(&options, &h->cmd->tls, &h->lease.client, &err) ==
 	    RK_OK)
@@ -568,12 +569,12 @@ inherited_token(const char *key)
 	const char *line = getenv("RAFT_IF");
 	size_t len = strlen(key);
 
-	while (line != NULL &&
+	while (line != nullptr &&
 	       (strncmp(line, key, len) != 0 || line[len] != '=')) {
 		line = strchr(line, '\n');
-		line += line != NULL;
+		line += line != nullptr;
 	}
-	return line != NULL ? strtoull(line + len + 1, NULL, 10) : 0;
+	return line != nullptr ? strtoull(line + len + 1, nullptr, 10) : 0;
 }
 
 enum rk_code
@@ -606,7 +607,7 @@ cmd_hold_choose(struct cmd_hold *h, const char *key)
 {
 	struct rk_error err;
 
-	assert(h->lease.lock == NULL);
+	assert(h->lease.lock == nullptr);
 	if (rk_key_check(key, &err))
 		cmd_usage(h->cmd, "%s", err.text);
 	memcpy(h->lease.key, key, strlen(key) + 1);
@@ -619,13 +620,13 @@ init_lease(struct cmd_hold *h, const char *tree, const char *name)
 	char key[2 * sizeof l->key];
 	char host[HOLDER_HOST_BYTES + 1];
 
-	h->is_borrower = tree == NULL;
-	if (tree != NULL && name[0] == '@')
+	h->is_borrower = tree == nullptr;
+	if (tree != nullptr && name[0] == '@')
 		cmd_usage(h->cmd,
 			  "'%s' begins with @, which is reserved for "
 			  "raftkit's own keys",
 			  name);
-	if (tree != NULL) {
+	if (tree != nullptr) {
 		snprintf(key, sizeof key, "%s%s", tree, name);
 		cmd_hold_choose(h, key);
 	}
@@ -649,13 +650,13 @@ cmd_hold_open(struct cmd_hold *h, const struct cmd *c, const char *tree,
 				      .user = h,
 				      .separates_runs = h->is_borrower};
 	h->signals = open_signals(&h->guard.mask);
-	if (h->lease.after != NULL)
+	if (h->lease.after != nullptr)
 		h->guard.cleanup = cmd_cleanup_new(
 			c, h->lease.after, &h->guard.mask,
 			h->lease.ttl_ms * CLEANUP_PERCENT / 100);
-	if ((h->lease.after != NULL && h->guard.cleanup == NULL) ||
+	if ((h->lease.after != nullptr && h->guard.cleanup == nullptr) ||
 	    !cmd_guard_open(&h->guard)) {
-		cmd_error(&err, RK_FAILED, NULL, "%s", strerror(errno));
+		cmd_error(&err, RK_FAILED, nullptr, "%s", strerror(errno));
 		fail(c, &err);
 	}
 	h->timer = cmd_guard_timer_open();

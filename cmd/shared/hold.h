@@ -24,13 +24,13 @@ struct cmd_lease {
 	char key[RK_KEY_BYTES + 1];
 	const char *data; /* Of its entry. */
 	uint64_t ttl_ms;
-	const char *after; /* The cleanup, a shell command; or NULL. */
+	const char *after; /* The cleanup, a shell command; or null. */
 	bool is_kept;    /* It is not released once the command has started. */
 	bool is_endless; /* It never expires; `ttl_ms` only sets deadlines. */
 	/* An entry by which this host holds the key already; or 0. The key is
 	 * then kept even if the command does not start. */
 	rk_index replaces;
-	struct rk_lock *lock;        /* NULL: the key is not ours. */
+	struct rk_lock *lock;        /* Null: the key is not ours. */
 	struct rk_lock_state state;  /* When it was last checked. */
 	char fence[CMD_FENCE_BYTES]; /* The condition that it is still ours. */
 	rk_index entry;              /* The index of its entry. */
@@ -42,8 +42,8 @@ void cmd_hold_check_ttl(const struct cmd *c, uint64_t ttl_ms);
 
 /* Check the lease, and renew it if the library is late: the next step should
  * have most of it. RK_REJECTED: the key is lost. */
-RK_CHECKED enum rk_code cmd_hold_renew_if_due(struct cmd_lease *l,
-					      struct rk_error *err);
+[[nodiscard]] enum rk_code cmd_hold_renew_if_due(struct cmd_lease *l,
+						 struct rk_error *err);
 
 /* ---- holding a lock ---- */
 
@@ -94,11 +94,12 @@ void cmd_hold_choose(struct cmd_hold *h, const char *key);
 /* Exit if an outer command holds `key`; `name` is for the message. If $RAFT_IF
  * has the key, this asks the cluster, because a process can outlive the lock
  * under which it was started. Fails as rk_client_key_get() does. */
-RK_CHECKED enum rk_code cmd_hold_check_outer(struct cmd_hold *h,
-					     const char *key, const char *name,
-					     struct rk_error *err);
+[[nodiscard]] enum rk_code cmd_hold_check_outer(struct cmd_hold *h,
+						const char *key,
+						const char *name,
+						struct rk_error *err);
 
-/* Run commands under a lock that stays somebody else's; NULL: no longer. */
+/* Run commands under a lock that stays somebody else's; null: no longer. */
 void cmd_hold_borrow(struct cmd_hold *h, struct rk_lock *lock);
 
 /* Wait until this time, or until a signal arrives or the command ends. */
@@ -112,12 +113,12 @@ void cmd_hold_set_deadline(struct cmd_hold *h, uint64_t at_ms);
  * Each answer of the cluster must arrive within the timeout. After a failure
  * `h->lease.other` is the holder, if any. RK_FAILED with `h->idle_signal`:
  * interrupted. Call cmd_hold_release() in any case. */
-RK_CHECKED enum rk_code cmd_hold_acquire(struct cmd_hold *h, bool no_wait,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code cmd_hold_acquire(struct cmd_hold *h, bool no_wait,
+					    struct rk_error *err);
 
 /* Run the command, and end it if the lock is lost. Returns its exit status, as
  * a shell does; or CMD_STATUS_LOST, after a message unless the lock is that of
- * a cancelled job. `task` may be NULL; if it
+ * a cancelled job. `task` may be null; if it
  * is not, the caller reports `h->result.error`. */
 int cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task);
 
@@ -137,6 +138,6 @@ bool cmd_hold_release(struct cmd_hold *h);
 
 /* Exit with this status. If it stands for the signal that ended the command or
  * interrupted this program, die from the same signal. */
-_Noreturn void cmd_hold_exit(struct cmd_hold *h, int status);
+[[noreturn]] void cmd_hold_exit(struct cmd_hold *h, int status);
 
 #endif /* SHARED_HOLD_H */

@@ -23,7 +23,7 @@ host_hash_id(const char *path, uint64_t *hash)
 	int byte;
 
 	*hash = HASH_FNV_EMPTY;
-	if (file == NULL)
+	if (file == nullptr)
 		return false;
 	while ((byte = getc(file)) != EOF && byte != '\n')
 		*hash = hash_fnv(*hash, &(uint8_t){(uint8_t)byte}, 1);

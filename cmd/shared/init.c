@@ -14,7 +14,7 @@
 static void
 reap(pid_t program)
 {
-	struct cmd_result r = {.status = 0};
+	struct cmd_result r = {};
 	pid_t pid;
 
 	while ((pid = waitpid(-1, &r.status, WNOHANG | WUNTRACED)) > 0) {
@@ -31,7 +31,7 @@ reap(pid_t program)
 
 /* The program stays in this process group, so the terminal and job control
  * reach it directly. Only a hangup goes to the session's leader alone. */
-_Noreturn static void
+[[noreturn]] static void
 supervise(pid_t program, const sigset_t *signals)
 {
 	siginfo_t info;
@@ -56,10 +56,10 @@ cmd_init_fork(const struct cmd *c)
 	if (getpid() != 1)
 		return;
 	/* The watchdog of a service manager is meant for the program. */
-	if (watched != NULL && strcmp(watched, "1") == 0)
+	if (watched != nullptr && strcmp(watched, "1") == 0)
 		unsetenv("WATCHDOG_PID");
 	sigfillset(&all);
-	sigprocmask(SIG_BLOCK, &all, NULL);
+	sigprocmask(SIG_BLOCK, &all, nullptr);
 	program = fork();
 	if (program < 0)
 		cmd_warn(c, "fork: %s; as process 1, it may ignore signals",

@@ -26,7 +26,7 @@ give_terminal(const struct cmd_job *j, pid_t group)
 
 /* Become the command. This runs in the parent's memory, so it only makes system
  * calls. */
-_Noreturn static void
+[[noreturn]] static void
 exec_child(char **command, const struct cmd_task *task, const struct cmd_job *j,
 	   pid_t parent, volatile int *error)
 {
@@ -42,7 +42,7 @@ exec_child(char **command, const struct cmd_task *task, const struct cmd_job *j,
 		if (getppid() != parent)
 			_exit(CMD_STATUS_NOT_EXECUTABLE);
 	}
-	if (j != NULL) {
+	if (j != nullptr) {
 		setpgid(0, 0);
 		/* In a pipeline the terminal may be another program's input.
 		 * Then the command gets the terminal only when it uses it. */
@@ -51,7 +51,7 @@ exec_child(char **command, const struct cmd_task *task, const struct cmd_job *j,
 		prctl(PR_SET_PDEATHSIG, SIGKILL);
 		if (getppid() != parent)
 			_exit(CMD_STATUS_NOT_EXECUTABLE);
-		sigprocmask(SIG_SETMASK, &j->mask, NULL);
+		sigprocmask(SIG_SETMASK, &j->mask, nullptr);
 	}
 	execvp(command[0], command);
 	*error = errno;
@@ -59,7 +59,7 @@ exec_child(char **command, const struct cmd_task *task, const struct cmd_job *j,
 			      : CMD_STATUS_NOT_EXECUTABLE);
 }
 
-/* Start the command, as the job `j` unless that is NULL. Returns 0 or an errno.
+/* Start the command, as the job `j` unless that is null. Returns 0 or an errno.
  * `*pid` is the child to wait for, even after an error; or 0.
  *
  * vfork() matters for short commands: fork() copies the page tables of all
@@ -85,7 +85,7 @@ spawn(char **command, struct cmd_task *task, const struct cmd_job *j,
 }
 
 /* The words of `command`, followed by the arguments that this takes out of the
- * file `fd`. The caller frees the list, and with it the arguments. NULL: see
+ * file `fd`. The caller frees the list, and with it the arguments. Null: see
  * errno. */
 static char **
 take_arguments(char *const *command, int fd)
@@ -95,19 +95,19 @@ take_arguments(char *const *command, int fd)
 	struct stat s;
 
 	if (fstat(fd, &s) < 0)
-		return NULL;
+		return nullptr;
 	len = (size_t)s.st_size;
-	while (command[count] != NULL)
+	while (command[count] != nullptr)
 		count++;
 	room = count + len + 1; /* Each argument has at least one byte. */
 	words = calloc(1, room * sizeof *words + len + 1);
-	if (words == NULL)
-		return NULL;
+	if (words == nullptr)
+		return nullptr;
 	text = (char *)(words + room);
 	if (pread(fd, text, len, 0) != s.st_size || ftruncate(fd, 0) < 0) {
 		free(words);
 		errno = EIO;
-		return NULL;
+		return nullptr;
 	}
 	memcpy(words, command, count * sizeof *words);
 	for (char *at = text; at < text + len; at += strlen(at) + 1)
@@ -127,7 +127,7 @@ spawn_task(char **command, struct cmd_task *task, const struct cmd_job *j,
 		return spawn(command, task, j, pid);
 	*pid = 0;
 	words = take_arguments(command, task->input);
-	if (words == NULL)
+	if (words == nullptr)
 		return errno;
 	error = spawn(words, task, j, pid);
 	free(words);
@@ -154,19 +154,19 @@ cmd_job_die_from(int number)
 	signal(number, SIG_DFL);
 	raise(number);
 	sigfillset(&set);
-	sigprocmask(SIG_UNBLOCK, &set, NULL);
+	sigprocmask(SIG_UNBLOCK, &set, nullptr);
 }
 
 int
 cmd_job_start_task(struct cmd_task *task, char **command, pid_t *pid)
 {
-	return spawn_task(command, task, NULL, pid);
+	return spawn_task(command, task, nullptr, pid);
 }
 
 struct cmd_result
 cmd_job_run_task(struct cmd_task *task, char **command)
 {
-	struct cmd_result r = {.status = 0};
+	struct cmd_result r = {};
 	pid_t pid;
 
 	r.error = cmd_job_start_task(task, command, &pid);
@@ -200,10 +200,10 @@ cmd_job_variable(const char *outer, const char *fence)
 	size_t len, size;
 	FILE *const out = open_memstream(&variable, &size);
 
-	if (out == NULL)
+	if (out == nullptr)
 		abort();
 	fputs("RAFT_IF=", out);
-	for (; outer != NULL && *outer != '\0';
+	for (; outer != nullptr && *outer != '\0';
 	     outer += len + (outer[len] != '\0')) {
 		len = strcspn(outer, "\n");
 		if (lock_len(outer) != own_len ||

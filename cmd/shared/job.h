@@ -69,7 +69,7 @@ struct cmd_job {
 	pid_t pid;   /* The command's; 0: it is not running. */
 	int stopped; /* The signal that has stopped it; or 0. */
 	struct cmd_task task;
-	const char *outer; /* The program's $RAFT_IF; or NULL. */
+	const char *outer; /* The program's $RAFT_IF; or null. */
 	char *variable;    /* The command's, from cmd_job_variable(). */
 };
 
@@ -78,7 +78,7 @@ struct cmd_job {
 #define CMD_JOB_POLL_MS 200
 
 /* `RAFT_IF=`, the lines of `outer`, and `fence`; free() it. `outer` may be
- * NULL. Its lines for the same lock as `fence` are left out: they are from an
+ * null. Its lines for the same lock as `fence` are left out: they are from an
  * earlier holder, and would make every append fail. */
 char *cmd_job_variable(const char *outer, const char *fence);
 

@@ -18,7 +18,7 @@ packet_send(int socket, void *data, size_t len, const int *fds, size_t count,
 	const socklen_t fds_len = (socklen_t)(count * sizeof *fds);
 	struct iovec part = {data, len};
 	struct msghdr message = {.msg_iov = &part, .msg_iovlen = 1};
-	union control control = {.bytes = {0}};
+	union control control = {.bytes = {}};
 
 	assert(count <= PACKET_DESCRIPTORS);
 	if (count > 0) {
@@ -49,7 +49,7 @@ packet_receive(int socket, void *data, size_t len, int fds[PACKET_DESCRIPTORS])
 	if (recvmsg(socket, &message, MSG_CMSG_CLOEXEC) != (ssize_t)len)
 		return false;
 	head = CMSG_FIRSTHDR(&message);
-	if (head != NULL && head->cmsg_type == SCM_RIGHTS)
+	if (head != nullptr && head->cmsg_type == SCM_RIGHTS)
 		memcpy(fds, CMSG_DATA(head), head->cmsg_len - CMSG_LEN(0));
 	return true;
 }

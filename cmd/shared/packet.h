@@ -5,7 +5,6 @@
 #ifndef SHARED_PACKET_H
 #define SHARED_PACKET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The most descriptors in a message. */

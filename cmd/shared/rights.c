@@ -16,10 +16,10 @@ rights_add_keys(struct rights *r, const struct cmd *c, char *list)
 {
 	char *pattern, *end;
 
-	while ((pattern = strsep(&list, ",")) != NULL) {
+	while ((pattern = strsep(&list, ",")) != nullptr) {
 		pattern += strspn(pattern, " \t");
 		end = pattern + strlen(pattern);
-		while (end > pattern && strchr(" \t\r\n", end[-1]) != NULL)
+		while (end > pattern && strchr(" \t\r\n", end[-1]) != nullptr)
 			*--end = '\0';
 		if (r->key_count == RIGHTS_KEYS)
 			cmd_usage(c, "--keys: at most %d patterns",
@@ -37,5 +37,5 @@ rights_scope(const struct rights *r)
 const char *const *
 rights_keys(const struct rights *r)
 {
-	return r->key_count > 0 ? r->patterns : NULL;
+	return r->key_count > 0 ? r->patterns : nullptr;
 }

@@ -18,7 +18,7 @@
 static bool
 begin_field(struct table *t, const char *name)
 {
-	if (!t->is_json || name == NULL)
+	if (!t->is_json || name == nullptr)
 		return false;
 	printf("%c\"%s\":", t->field_count++ == 0 ? '{' : ',', name);
 	return true;
@@ -42,9 +42,9 @@ widen(struct table *t, struct table_column *column, size_t width)
 static FILE *
 cells(struct table *t)
 {
-	if (t->cells == NULL)
+	if (t->cells == nullptr)
 		t->cells = open_memstream(&t->text, &t->len);
-	if (t->cells == NULL)
+	if (t->cells == nullptr)
 		abort();
 	return t->cells;
 }
@@ -62,7 +62,7 @@ table_data(struct table *t, const char *heading, int width, const void *data,
 {
 	struct table_column *column;
 
-	if (t->is_json || heading == NULL)
+	if (t->is_json || heading == nullptr)
 		return;
 	assert(t->field_count < TABLE_COLUMNS);
 	column = &t->columns[t->field_count++];
@@ -79,8 +79,8 @@ void
 table_text(struct table *t, const char *name, const char *heading, int width,
 	   const char *text)
 {
-	if (text == NULL) {
-		table_json(t, name, NULL);
+	if (text == nullptr) {
+		table_json(t, name, nullptr);
 		text = "-";
 	} else if (begin_field(t, name)) {
 		cmd_print_json_text(stdout, text);
@@ -105,7 +105,7 @@ void
 table_json(struct table *t, const char *name, const char *json)
 {
 	if (begin_field(t, name))
-		fputs(json != NULL ? json : "null", stdout);
+		fputs(json != nullptr ? json : "null", stdout);
 }
 
 void
@@ -146,7 +146,8 @@ hide_columns(struct table *t)
 	struct table_column *c;
 
 	for (heading = t->optional;
-	     *heading != NULL && !fits(t, heading[1] == NULL); heading++) {
+	     *heading != nullptr && !fits(t, heading[1] == nullptr);
+	     heading++) {
 		for (c = t->columns; strcmp(c->heading, *heading) != 0; c++)
 			continue;
 		t->has_headings &= c->is_hidden;
@@ -168,7 +169,7 @@ table_set_optional(struct table *t, const char *const *optional)
 	}
 }
 
-/* Print the row that begins at `cell`, or the headings if that is NULL. Returns
+/* Print the row that begins at `cell`, or the headings if that is null. Returns
  * the first cell of the next row. */
 static const char *
 print_row(const struct table *t, const char *cell)
@@ -177,20 +178,20 @@ print_row(const struct table *t, const char *cell)
 		t->terminal_width != 0 ? t->terminal_width : SIZE_MAX;
 	const struct table_column *c;
 	size_t at = 0, start = 0, from, len;
-	bool is_highlighted = cell != NULL && *cell == HIGHLIGHT_MARK;
+	bool is_highlighted = cell != nullptr && *cell == HIGHLIGHT_MARK;
 	const char *text;
 	char *row;
 	FILE *to = open_memstream(&row, &len);
 
-	if (to == NULL)
+	if (to == nullptr)
 		abort();
 	if (is_highlighted) {
 		fputs(TABLE_HIGHLIGHT, stdout);
 		cell++;
 	}
 	for (c = t->columns; c < t->columns + t->column_count; c++) {
-		text = cell != NULL ? cell : c->heading;
-		if (cell != NULL)
+		text = cell != nullptr ? cell : c->heading;
+		if (cell != nullptr)
 			cell += strlen(cell) + 1;
 		if (c->width == 0 || c->is_hidden)
 			continue;
@@ -216,17 +217,17 @@ table_flush(struct table *t)
 {
 	const char *cell;
 
-	if (t->cells == NULL)
+	if (t->cells == nullptr)
 		return;
 	if (fclose(t->cells) != 0)
 		abort();
-	if (t->terminal_width > 0 && t->optional != NULL)
+	if (t->terminal_width > 0 && t->optional != nullptr)
 		hide_columns(t);
 	if (!t->has_headings)
-		print_row(t, NULL);
+		print_row(t, nullptr);
 	t->has_headings = true;
 	for (cell = t->text; t->row_count > 0; t->row_count--)
 		cell = print_row(t, cell);
 	free(t->text);
-	t->cells = NULL;
+	t->cells = nullptr;
 }

@@ -1,7 +1,7 @@
 /* table.h - print rows as aligned columns or as JSON Lines.
  *
  * A row is described once, by a call for each field. `name` is the field's
- * name in JSON and `heading` the title of its column; NULL leaves the field out
+ * name in JSON and `heading` the title of its column; null leaves the field out
  * of that form. All rows of a table have the same columns.
  *
  * `width` is the minimum width of the column. As in printf(3), a negative one
@@ -28,7 +28,7 @@ struct table {
 	bool is_json;
 	bool has_colour;
 	size_t terminal_width; /* Cut rows to this width; 0: do not. */
-	/* Headings, ended by NULL. These columns are hidden, in this order,
+	/* Headings, ended by null. These columns are hidden, in this order,
 	 * until the last column fits or has half of `terminal_width`. */
 	const char *const *optional;
 	/* The last of them also stays if it leaves this width; 0: no such rule.
@@ -56,7 +56,7 @@ void table_set_optional(struct table *t, const char *const *optional);
 /* Highlight the next row, if the table has colour. */
 void table_highlight(struct table *t);
 
-/* Add text, which is escaped. NULL is `-` in a column, and null in JSON. */
+/* Add text, which is escaped. Null is `-` in a column, and null in JSON. */
 void table_text(struct table *t, const char *name, const char *heading,
 		int width, const char *text);
 void table_number(struct table *t, const char *name, const char *heading,
@@ -66,7 +66,7 @@ void table_number(struct table *t, const char *name, const char *heading,
 void table_data(struct table *t, const char *heading, int width,
 		const void *data, size_t len);
 
-/* Add a value only to JSON. `json` is printed as it is; NULL is null. */
+/* Add a value only to JSON. `json` is printed as it is; null is null. */
 void table_json(struct table *t, const char *name, const char *json);
 void table_bool(struct table *t, const char *name, bool value);
 

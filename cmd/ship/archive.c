@@ -35,7 +35,7 @@ struct excerpt {
 
 /* A decoder with its latest output. */
 struct cursor {
-	struct decoder *decoder; /* NULL: it has reached the end. */
+	struct decoder *decoder; /* Null: it has reached the end. */
 	int64_t at;              /* The bytes that it has returned. */
 	bool is_kept;
 	/* The byte at offset i is at i % ARCHIVE_HISTORY_BYTES. */
@@ -57,7 +57,7 @@ struct archive {
 	bool is_damaged, has_rest; /* At `end`. */
 	struct excerpt *excerpts;
 	size_t excerpt_count, excerpt_cap;
-	struct cursor *cursor; /* NULL: there is none. */
+	struct cursor *cursor; /* Null: there is none. */
 };
 
 /* One call of a public function. */
@@ -72,12 +72,12 @@ struct job {
 static void
 drop_cursor(struct archive *a)
 {
-	if (a->cursor == NULL)
+	if (a->cursor == nullptr)
 		return;
 	decoder_free(a->cursor->decoder);
 	mem_free(a->cursor->history);
 	mem_free(a->cursor);
-	a->cursor = NULL;
+	a->cursor = nullptr;
 }
 
 static void
@@ -99,7 +99,7 @@ archives_close(struct archives *all)
 	while (all->count > 0)
 		remove_at(all, 0);
 	mem_free(all->items);
-	*all = (struct archives){.items = NULL};
+	*all = (struct archives){};
 }
 
 void
@@ -124,7 +124,7 @@ archives_sweep(struct archives *all)
 	}
 }
 
-/* NULL: nothing is known of the file as it is now. The ctime tells of a change
+/* Null: nothing is known of the file as it is now. The ctime tells of a change
  * that has kept the size and the mtime. */
 static struct archive *
 find_or_forget(const struct file *f)
@@ -143,7 +143,7 @@ find_or_forget(const struct file *f)
 		remove_at(f->archives, i);
 		break;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* Returns the room for the bytes. */
@@ -175,7 +175,7 @@ begin_job(const struct file *f, int fd)
 	struct archives *const all = f->archives;
 	struct archive *a = find_or_forget(f);
 
-	if (a == NULL) {
+	if (a == nullptr) {
 		a = mem_alloc(1, sizeof *a);
 		*a = (struct archive){.stamp = f->stamp,
 				      .device = f->device,
@@ -203,7 +203,7 @@ end_job(const struct job *j, int error)
 {
 	if (is_small(j->a))
 		remove_at(j->all, j->all->count - 1);
-	else if (j->a->cursor != NULL && j->a->cursor->decoder == NULL)
+	else if (j->a->cursor != nullptr && j->a->cursor->decoder == nullptr)
 		drop_cursor(j->a);
 	return error;
 }
@@ -221,7 +221,7 @@ rewind_cursor(const struct job *j)
 	for (i = 0; i < j->all->count; i++) {
 		struct archive *const other = j->all->items[i];
 
-		if (other->cursor != NULL && other->cursor->is_kept)
+		if (other->cursor != nullptr && other->cursor->is_kept)
 			kept_count++;
 		else
 			drop_cursor(other);
@@ -274,7 +274,7 @@ note_end(struct archive *a, enum decoder_status status)
 	a->is_damaged = status == DECODER_FAILED;
 	a->has_rest = status == DECODER_REST;
 	decoder_free(c->decoder);
-	c->decoder = NULL;
+	c->decoder = nullptr;
 }
 
 /* Decompress a little, but nothing beyond `goal`. Returns an errno, or 0. */
@@ -325,10 +325,10 @@ reach(const struct job *j, int64_t from, int64_t to)
 {
 	int error = 0;
 
-	if (j->a->cursor == NULL || has_passed(j->a->cursor, from))
+	if (j->a->cursor == nullptr || has_passed(j->a->cursor, from))
 		rewind_cursor(j);
 	while (error == 0 && j->a->cursor->at < to &&
-	       j->a->cursor->decoder != NULL)
+	       j->a->cursor->decoder != nullptr)
 		error = must_pause(j) ? ARCHIVE_PAUSED : step(j, to);
 	j->all->pause_count += error == ARCHIVE_PAUSED;
 	return error;
@@ -362,7 +362,7 @@ recall(const struct archive *a, int64_t at, char *to, size_t len)
 			return true;
 		}
 	}
-	if (a->cursor == NULL || has_passed(a->cursor, at) ||
+	if (a->cursor == nullptr || has_passed(a->cursor, at) ||
 	    end > a->cursor->at)
 		return false;
 	copy_history(a->cursor, at, to, len);
@@ -474,6 +474,6 @@ archive_finish(const struct file *f)
 {
 	struct archive *const a = find_or_forget(f);
 
-	if (a != NULL)
+	if (a != nullptr)
 		drop_cursor(a);
 }

@@ -13,7 +13,6 @@
 #define SHIP_ARCHIVE_H
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "ship/decoder.h"

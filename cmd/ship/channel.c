@@ -16,8 +16,9 @@ channel_init(struct channel *ch, struct cmd *c)
 
 	*ch = (struct channel){
 		.cmd = c,
-		.is_cluster_given = c->client.cluster != NULL ||
-				    (variable != NULL && variable[0] != '\0'),
+		.is_cluster_given =
+			c->client.cluster != nullptr ||
+			(variable != nullptr && variable[0] != '\0'),
 		.buffer = mem_alloc(CHANNEL_BUFFER_BYTES, 1),
 		.lines = mem_alloc(CHANNEL_REQUEST_LINES, sizeof *ch->lines)};
 	conditions_add_fence(c, &ch->fence);
@@ -39,7 +40,7 @@ configure(struct channel *ch)
 
 	cmd_check_key_file(ch->cmd);
 	cmd_configure(ch->cmd);
-	ch->usual_cluster = ch->is_cluster_given || of_lock == NULL
+	ch->usual_cluster = ch->is_cluster_given || of_lock == nullptr
 				    ? ch->cmd->client.cluster
 				    : of_lock;
 }
@@ -50,7 +51,7 @@ channel_connect(struct channel *ch, const char *cluster)
 	const bool is_own = !ch->is_cluster_given && cluster[0] != '\0';
 	struct cmd settings;
 
-	if (ch->client == NULL)
+	if (ch->client == nullptr)
 		configure(ch);
 	else if (!ch->is_denied &&
 		 (!is_own ||
@@ -62,9 +63,9 @@ channel_connect(struct channel *ch, const char *cluster)
 	ch->client = cmd_client(&settings);
 	ch->is_denied = false;
 	rk_client_use_low_priority(ch->client);
-	if (ch->on_timer != NULL)
+	if (ch->on_timer != nullptr)
 		rk_client_watch(ch->client, ch->timer_fd, ch->on_timer,
 				ch->timer_user);
-	if (ch->signals.cmd != NULL)
+	if (ch->signals.cmd != nullptr)
 		cmd_signals_watch(&ch->signals, ch->client);
 }

@@ -17,10 +17,10 @@ struct channel {
 	struct cmd *cmd;
 	struct conditions fence;
 	bool has_lost_lock; /* That of RAFT_IF: nothing more can be appended. */
-	/* Used only by a follower; `signals.cmd` is NULL until it catches them.
+	/* Used only by a follower; `signals.cmd` is null until it catches them.
 	 */
 	struct cmd_signals signals;
-	/* If not NULL, this is called while a request waits, whenever
+	/* If not null, this is called while a request waits, whenever
 	 * `timer_fd` is readable. It must not use the channel. */
 	enum rk_watch (*on_timer)(void *user);
 	void *timer_user;
@@ -28,10 +28,10 @@ struct channel {
 	char *buffer;
 	struct rk_data *lines;
 
-	struct rk_client *client; /* NULL until it is needed. */
+	struct rk_client *client; /* Null until it is needed. */
 	bool is_denied;           /* Its last request was; so open a new one. */
 	bool is_cluster_given;    /* By the option or the variable. */
-	const char *usual_cluster; /* For a log without one; NULL: any. */
+	const char *usual_cluster; /* For a log without one; null: any. */
 };
 
 /* Exits if RAFT_IF is invalid. */

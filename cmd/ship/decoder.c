@@ -6,7 +6,6 @@
 #include <bzlib.h>
 #include <errno.h>
 #include <lzma.h>
-#include <stdbool.h>
 #include <string.h>
 #include <unistd.h>
 #include <zlib.h>
@@ -74,7 +73,7 @@ decoder_new(enum packing packing)
 void
 decoder_free(struct decoder *d)
 {
-	if (d == NULL)
+	if (d == nullptr)
 		return;
 	inflateEnd(&d->gzip);
 	ZSTD_freeDCtx(d->zstd);
@@ -125,9 +124,9 @@ step_zstd(struct decoder *d, struct span *out)
 	ZSTD_outBuffer to = {out->at, out->len, 0};
 	size_t rc;
 
-	if (d->zstd == NULL) {
+	if (d->zstd == nullptr) {
 		d->zstd = ZSTD_createDCtx();
-		if (d->zstd == NULL)
+		if (d->zstd == nullptr)
 			return ENOMEM;
 		/* By default, libzstd refuses the windows of zstd --long. */
 		ZSTD_DCtx_setParameter(

@@ -22,7 +22,7 @@ struct fileset {
 	struct file **by_age; /* The oldest first, and `live` last. */
 	size_t count, cap;
 	struct archives *archives;
-	struct file *live; /* NULL: there is none. */
+	struct file *live; /* Null: there is none. */
 	bool is_pattern;
 	/* With FILESET_RENAMED: an archive beside the positions is left out. */
 	bool lacks_archive;
@@ -34,15 +34,15 @@ struct fileset {
 /* List the files of `log`, an absolute path or pattern, those where the
  * positions were last seen, those at its homes, and those that are held. Close
  * the listing even if this fails. */
-RK_CHECKED enum rk_code fileset_make(struct fileset *l, const char *log,
-				     const struct state *s, unsigned flags,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code fileset_make(struct fileset *l, const char *log,
+					const struct state *s, unsigned flags,
+					struct rk_error *err);
 void fileset_close(struct fileset *l);
 
 /* Whether `f` is one of `l->deleted`. */
 bool fileset_is_deleted(const struct fileset *l, const struct file *f);
 
-/* The file with the inode and birth of `stamp`; or NULL. */
+/* The file with the inode and birth of `stamp`; or null. */
 struct file *fileset_find(const struct fileset *l, const struct stamp *stamp);
 
 /* A hash of the paths and inodes of the files from the naming `least` on; with

@@ -25,7 +25,7 @@ hold_path(int fd)
 static struct stamp
 stamp_of(int fd)
 {
-	return fd >= 0 ? logfile_stamp(hold_path(fd).text) : (struct stamp){0};
+	return fd >= 0 ? logfile_stamp(hold_path(fd).text) : (struct stamp){};
 }
 
 static bool
@@ -33,7 +33,7 @@ is_file(int fd, const struct file *f)
 {
 	const struct stamp stamp = stamp_of(fd);
 
-	return fd >= 0 && f != NULL && logfile_is_same(&stamp, &f->stamp);
+	return fd >= 0 && f != nullptr && logfile_is_same(&stamp, &f->stamp);
 }
 
 static void
@@ -58,7 +58,7 @@ hold_update(struct hold *h, const struct file *live)
 		h->changed_ms = clock_now_ms();
 	}
 	h->fds[HOLD_LIVE] =
-		live != NULL ? route_open(live->path, O_PATH, &link) : -1;
+		live != nullptr ? route_open(live->path, O_PATH, &link) : -1;
 	/* It may have been rotated since the listing. */
 	if (!is_file(h->fds[HOLD_LIVE], live))
 		close_one(h, HOLD_LIVE);

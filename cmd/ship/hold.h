@@ -21,7 +21,7 @@ struct hold {
 
 #define HOLD_NOTHING ((struct hold){.fds = {-1, -1}})
 
-/* Hold `live`, which is FILE as a listing has found it; NULL: there is none. */
+/* Hold `live`, which is FILE as a listing has found it; null: there is none. */
 void hold_update(struct hold *h, const struct file *live);
 
 /* Whether `path` is a file with data, and not the one that is held as FILE. */

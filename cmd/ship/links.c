@@ -101,7 +101,7 @@ collect(struct ways *w, struct linked *paths, size_t count, const char *base)
 			path_printf("%.*s%s", (int)names_dir_len(resolved.text),
 				    resolved.text, path + names_dir_len(path));
 		direct = links_find(paths, count, resolved.text);
-		if (direct != NULL && direct != &paths[i]) {
+		if (direct != nullptr && direct != &paths[i]) {
 			paths[i].alias_of = direct->path;
 			paths[i].shares_state = true;
 			continue;
@@ -148,9 +148,9 @@ prefers_target(const struct way *link, const char *base)
 void
 links_choose(struct linked *paths, size_t count, const char *base)
 {
-	struct ways w = {.items = NULL};
-	const struct way *best = NULL;
-	const char *chosen = NULL;
+	struct ways w = {};
+	const struct way *best = nullptr;
+	const char *chosen = nullptr;
 	struct linked *target;
 	size_t i;
 
@@ -160,13 +160,13 @@ links_choose(struct linked *paths, size_t count, const char *base)
 	for (i = 0; i < w.count; i++) {
 		const struct way *const way = &w.items[i];
 
-		if (best == NULL || strcmp(best->target, way->target) != 0) {
+		if (best == nullptr || strcmp(best->target, way->target) != 0) {
 			best = way;
 			target = links_find(paths, count, way->target);
 			chosen = way->from->path;
-			if (target != NULL && prefers_target(way, base))
+			if (target != nullptr && prefers_target(way, base))
 				chosen = target->path;
-			else if (target != NULL)
+			else if (target != nullptr)
 				target->alias_of = chosen;
 		}
 		if (way->from->path == chosen)

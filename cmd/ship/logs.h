@@ -35,7 +35,7 @@ size_t logs_remove_if(struct logs *all, bool (*is_over)(const struct log *l));
 void logs_note_files(struct logs *all, struct log *l);
 
 /* The next two functions read the states that they need, so their results do
- * not depend on which logs have had a pass. NULL: there is no such position. */
+ * not depend on which logs have had a pass. Null: there is no such position. */
 
 /* The position of `l` for `f`: one that ships `f`, or one that `is_skipped`. */
 const struct log_file *logs_file_of(struct logs *all, struct log *l,

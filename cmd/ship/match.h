@@ -33,10 +33,10 @@ struct match_others {
  *
  * After a failure the state is unchanged, and another try may succeed. With
  * `is_strict`, it also fails if files with unrelated names come or go. */
-RK_CHECKED enum rk_code match_files(struct state *s, const char *log,
-				    const struct match_others *others,
-				    bool is_strict, struct fileset *l,
-				    bool *waits, struct rk_error *err);
+[[nodiscard]] enum rk_code match_files(struct state *s, const char *log,
+				       const struct match_others *others,
+				       bool is_strict, struct fileset *l,
+				       bool *waits, struct rk_error *err);
 
 /* Whether the file of `p`, which is gone, has probably ended with its log: its
  * directory went with it, as that of a container does, or it was finished. */

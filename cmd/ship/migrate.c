@@ -37,7 +37,7 @@ read_text(struct state *s, const char *name, char *to, size_t size,
 	struct file f;
 
 	memset(to, 0, size);
-	if (!logfile_init(&f, path.text, NAMING_OTHER, NULL))
+	if (!logfile_init(&f, path.text, NAMING_OTHER, nullptr))
 		return errno == ENOENT ? RK_OK : state_fail(path.text, err);
 	if (s->archives_ns < f.stamp.mtime_ns)
 		s->archives_ns = f.stamp.mtime_ns;
@@ -55,7 +55,7 @@ parse_time(const char *text)
 	const uint64_t seconds = strtoull(text, &end, 10);
 
 	return (int64_t)(seconds * SECOND_NS +
-			 (*end == '.' ? strtoull(end + 1, NULL, 10) : 0));
+			 (*end == '.' ? strtoull(end + 1, nullptr, 10) : 0));
 }
 
 static uint64_t
@@ -63,7 +63,7 @@ parse_field(const char *text, const char *name)
 {
 	const char *line = strstr(text, name);
 
-	return line != NULL ? strtoull(line + strlen(name), NULL, 10) : 0;
+	return line != nullptr ? strtoull(line + strlen(name), nullptr, 10) : 0;
 }
 
 /* The last piece may be in the log beyond END. Its next lines get the numbers
@@ -156,7 +156,7 @@ read_notes(struct state *s, const char *log, const char *current,
 	   struct rk_error *err)
 {
 	struct dirent **names;
-	const int count = scandir(s->dir.text, &names, is_note, NULL);
+	const int count = scandir(s->dir.text, &names, is_note, nullptr);
 	enum rk_code rc = RK_OK;
 	struct path target;
 
@@ -256,9 +256,9 @@ migrate_clean(const struct state *s)
 	const struct dirent *e;
 	size_t i;
 
-	if (dir == NULL)
+	if (dir == nullptr)
 		return;
-	while ((e = readdir(dir)) != NULL) {
+	while ((e = readdir(dir)) != nullptr) {
 		for (i = 0; i < LEN(old); i++) {
 			if (fnmatch(old[i], e->d_name, 0) == 0)
 				unlinkat(dirfd(dir), e->d_name, 0);

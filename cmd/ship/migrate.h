@@ -19,8 +19,8 @@
 
 /* For a directory without a file `state`: make a position of each note, if
  * there are any, and have 0.5.0 fail there from now on. */
-RK_CHECKED enum rk_code migrate_read(struct state *s, const char *log,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code migrate_read(struct state *s, const char *log,
+					struct rk_error *err);
 
 /* Whether `f` has the last bytes that the note of `p` has seen. */
 bool migrate_has_tail(struct file *f, const struct position *p);

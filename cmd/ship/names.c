@@ -33,13 +33,13 @@ names_plain_len(const char *name)
 		".lz4", ".lz",   ".lzo", ".lzma", ".zip",  ".7z",  ".br",
 		".rar", ".tar",  ".tgz", ".tbz",  ".tbz2", ".txz", ".tzst"};
 	const char *const dot = strrchr(name, '.');
-	bool is_suffix = dot != NULL && strcmp(dot, ".Z") == 0;
+	bool is_suffix = dot != nullptr && strcmp(dot, ".Z") == 0;
 	size_t i;
 
 	/* job.log.bz is an archive, but example.bz is the log of a site. */
-	if (dot != NULL && strcmp(dot, ".bz") == 0)
-		is_suffix = strstr(name, ".log.") != NULL;
-	for (i = 0; dot != NULL && !is_suffix && i < LEN(suffixes); i++)
+	if (dot != nullptr && strcmp(dot, ".bz") == 0)
+		is_suffix = strstr(name, ".log.") != nullptr;
+	for (i = 0; dot != nullptr && !is_suffix && i < LEN(suffixes); i++)
 		is_suffix = strcasecmp(dot, suffixes[i]) == 0;
 	return is_suffix ? len_without(name, (size_t)(dot - name), ".tar")
 			 : strlen(name);
@@ -83,7 +83,7 @@ get_infix(const char *base, const char *name, char infix[NAME_MAX + 1])
 	const int len = (int)strlen(name) - (int)strlen(base);
 	size_t stem;
 
-	if (suffix == NULL || len < 2)
+	if (suffix == nullptr || len < 2)
 		return false;
 	stem = (size_t)(suffix - base);
 	if (strncmp(name, base, stem) != 0 ||
@@ -112,7 +112,7 @@ has_infix(const char *base, const char *name)
 bool
 names_is_pm2(const char *path)
 {
-	return strstr(strrchr(path, '/'), "__20") != NULL;
+	return strstr(strrchr(path, '/'), "__20") != nullptr;
 }
 
 bool
@@ -120,7 +120,7 @@ names_cut_number(char *name)
 {
 	size_t len = strlen(name);
 
-	while (len > 0 && strchr("-._", name[len - 1]) == NULL)
+	while (len > 0 && strchr("-._", name[len - 1]) == nullptr)
 		len--;
 	if (len < 2 || !is_number(name + len - 1, DATE_CHARS))
 		return false;
@@ -160,7 +160,7 @@ names_judge(const char *base, bool is_pattern, const char *name)
 		return NAMING_ROTATED;
 	/* A file with a dated name may also be rotated by size. */
 	dot = strrchr(plain, '.');
-	if (!is_pattern || dot == NULL || !is_number(dot, NUMBER_CHARS))
+	if (!is_pattern || dot == nullptr || !is_number(dot, NUMBER_CHARS))
 		return NAMING_OTHER;
 	*dot = '\0';
 	return fits(base, plain) ? NAMING_ROTATED : NAMING_OTHER;
@@ -185,7 +185,7 @@ names_is_rotated(const char *log, const char *path)
 	const size_t len = names_dir_len(log);
 
 	return strncmp(log, path, len) == 0 &&
-	       strchr(path + len, '/') == NULL &&
+	       strchr(path + len, '/') == nullptr &&
 	       names_judge(log + len, false, path + len) != NAMING_OTHER;
 }
 
@@ -225,20 +225,20 @@ names_has_stem(const char *name, const char *path)
 	const char *const base = path + names_dir_len(path);
 
 	return memmem(name, strlen(name), base, 1 + strcspn(base + 1, ".")) !=
-	       NULL;
+	       nullptr;
 }
 
 /* The last place before `end` in `name` at which a number may have been put in;
- * NULL: there is none. */
+ * null: there is none. */
 static const char *
 last_number(const char *name, const char *end)
 {
 	while (end-- > name) {
-		if (strchr("-._", *end) != NULL &&
+		if (strchr("-._", *end) != nullptr &&
 		    strspn(end + 1, "_" DIGITS) > 0)
 			return end;
 	}
-	return NULL;
+	return nullptr;
 }
 
 bool
@@ -255,8 +255,8 @@ names_find_log(const char *path, names_exists *exists, const void *user,
 		if (exists(user, log->text))
 			return true;
 	}
-	while ((at = last_number(name, at)) != NULL) {
-		const bool is_infix = dot != NULL && at < dot &&
+	while ((at = last_number(name, at)) != nullptr) {
+		const bool is_infix = dot != nullptr && at < dot &&
 				      at + strspn(at, DATE_CHARS) < end;
 
 		*log = path_printf("%.*s%.*s", (int)(at - path), path,
@@ -288,7 +288,8 @@ find_distant_in(const char *dir, size_t dir_len, const char *path,
 		if (strcmp(log->text, path) != 0 && exists(user, log->text))
 			return true;
 		dot = at = strrchr(name, '.');
-		while (dot != NULL && (at = last_number(name, at)) != NULL) {
+		while (dot != nullptr &&
+		       (at = last_number(name, at)) != nullptr) {
 			snprintf(infix, sizeof infix, "%.*s", (int)(dot - at),
 				 at);
 			*log = path_printf("%.*s%.*s%s", (int)dir_len, dir,
@@ -380,5 +381,6 @@ names_are_alike(const char *a, const char *b, const char *base)
 		}
 	}
 	return x == x_end && y == y_end && names_share_dir(a, b) &&
-	       (strstr(b_name, base) == NULL || strstr(a_name, base) != NULL);
+	       (strstr(b_name, base) == nullptr ||
+		strstr(a_name, base) != nullptr);
 }

@@ -42,8 +42,8 @@ oddity_check_rest(const struct cmd *c, const struct state *s,
 	logfile_release(f);
 	if (p->offset > 0 && len < sizeof rest)
 		return;
-	if (len > 2 && memchr(rest, '\n', len) == NULL &&
-	    memchr(rest, '\r', len - 2) != NULL &&
+	if (len > 2 && memchr(rest, '\n', len) == nullptr &&
+	    memchr(rest, '\r', len - 2) != nullptr &&
 	    state_mark(s->dir.text, "cr"))
 		cmd_warn(c,
 			 "%s: lines that end with CR alone are not shipped "

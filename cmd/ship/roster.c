@@ -33,7 +33,7 @@ load(struct roster *r, FILE *from, void (*log)(void *user, const char *path),
      void *user)
 {
 	const struct stamp stamp = logfile_stamp(r->file);
-	char *text = NULL;
+	char *text = nullptr;
 	const char *at;
 	struct stat st;
 	unsigned sum;
@@ -45,7 +45,7 @@ load(struct roster *r, FILE *from, void (*log)(void *user, const char *path),
 	text = mem_alloc((size_t)st.st_size + 1, 1);
 	len = fread(text, 1, (size_t)st.st_size, from);
 	if (len > 0 && crc32c(0, text, len) == sum) {
-		r->since_ns = strtoll(text, NULL, 10);
+		r->since_ns = strtoll(text, nullptr, 10);
 		r->looked_ns = stamp.mtime_ns;
 		r->saved = 1;
 		for (at = strchr(text, '\0') + 1; at < text + len;
@@ -72,7 +72,7 @@ roster_open(struct roster *r, const char *base, const char *pattern,
 	*r = (struct roster){.file = mem_strdup(file.text),
 			     .since_ns = logfile_now_ns()};
 	from = fopen(file.text, "r");
-	if (from == NULL)
+	if (from == nullptr)
 		return errno == ENOENT ? RK_OK : state_fail(file.text, err);
 	is_whole = load(r, from, log, user);
 	fclose(from);
@@ -116,7 +116,7 @@ roster_save(struct roster *r, const char *const *paths, size_t count,
 	    struct rk_error *err)
 {
 	uint64_t hash = 1;
-	char *text = NULL;
+	char *text = nullptr;
 	enum rk_code rc;
 	size_t len, i;
 	FILE *to;
@@ -126,7 +126,7 @@ roster_save(struct roster *r, const char *const *paths, size_t count,
 	if (hash == r->saved)
 		return RK_OK;
 	to = open_memstream(&text, &len);
-	if (to == NULL)
+	if (to == nullptr)
 		abort();
 	fprintf(to, "%" PRId64 "%c", r->since_ns, '\0');
 	for (i = 0; i < count; i++)
@@ -144,5 +144,6 @@ void
 roster_touch(const struct roster *r)
 {
 	if (r->saved != 0)
-		(void)utimensat(AT_FDCWD, r->file, NULL, AT_SYMLINK_NOFOLLOW);
+		(void)utimensat(AT_FDCWD, r->file, nullptr,
+				AT_SYMLINK_NOFOLLOW);
 }

@@ -29,15 +29,16 @@ struct roster {
 /* Read the roster of `pattern`, and call `log` for each of its paths. If there
  * is none, or after a failure, this is the pattern's first run. Close the
  * roster in any case. */
-RK_CHECKED enum rk_code roster_open(struct roster *r, const char *base,
-				    const char *pattern,
-				    void (*log)(void *user, const char *path),
-				    void *user, struct rk_error *err);
+[[nodiscard]] enum rk_code
+roster_open(struct roster *r, const char *base, const char *pattern,
+	    void (*log)(void *user, const char *path), void *user,
+	    struct rk_error *err);
 void roster_close(struct roster *r);
 
 /* Replace the paths durably, unless they are the same in any order. */
-RK_CHECKED enum rk_code roster_save(struct roster *r, const char *const *paths,
-				    size_t count, struct rk_error *err);
+[[nodiscard]] enum rk_code roster_save(struct roster *r,
+				       const char *const *paths, size_t count,
+				       struct rk_error *err);
 
 /* Record that raft-ship has just looked at all the logs. */
 void roster_touch(const struct roster *r);

@@ -82,7 +82,7 @@ step(struct route *r, const char *name, bool is_last)
 	}
 	if (strcmp(name, "..") != 0 && strcmp(name, ".") != 0)
 		r->real = path_join(r->real.text, name);
-	else if (name[1] == '.' && slash != NULL)
+	else if (name[1] == '.' && slash != nullptr)
 		*slash = '\0';
 	return move_to(r, fd);
 }

@@ -9,7 +9,6 @@
 #define SHIP_ROUTE_H
 
 #include <errno.h>
-#include <stdbool.h>
 
 #include "base/path.h"
 

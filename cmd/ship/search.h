@@ -45,7 +45,7 @@ struct search {
 	void *reported;
 };
 
-/* Add the logs of `args`, which end with NULL, to `all`. */
+/* Add the logs of `args`, which end with null, to `all`. */
 void search_init(struct search *s, struct logs *all, char **args);
 void search_close(struct search *s);
 

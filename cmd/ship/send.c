@@ -20,8 +20,8 @@
 
 /* The next turn reads the buffer's lines again, as far as they were not sent.
  */
-_Static_assert(CHANNEL_BUFFER_BYTES + FILE_WINDOW <= ARCHIVE_HISTORY_BYTES,
-	       "a turn must not rewind an archive");
+static_assert(CHANNEL_BUFFER_BYTES + FILE_WINDOW <= ARCHIVE_HISTORY_BYTES,
+	      "a turn must not rewind an archive");
 
 static void
 begin_session(struct sender *s)
@@ -62,8 +62,8 @@ send_split(const char *text, size_t len, struct rk_data *entry)
 	const char *end = memchr(text, '\n', most + (len > most));
 
 	*entry = (struct rk_data){text,
-				  end != NULL ? (size_t)(end - text) : most};
-	return entry->len + (end != NULL);
+				  end != nullptr ? (size_t)(end - text) : most};
+	return entry->len + (end != nullptr);
 }
 
 static void
@@ -99,14 +99,14 @@ check_fence_cluster(const struct sender *s, struct rk_error *err)
 	const char *expected = s->state->cluster;
 	uint64_t ignored;
 
-	if (of_lock == NULL || ch->is_cluster_given || expected[0] == '\0' ||
+	if (of_lock == nullptr || ch->is_cluster_given || expected[0] == '\0' ||
 	    strcmp(of_lock, expected) == 0)
 		return RK_OK;
 	if (rk_client_last_seq(ch->client, s->state->next.session, &ignored,
 			       err))
 		return err->code;
 	ch->has_lost_lock = true;
-	return cmd_error(err, RK_REJECTED, NULL,
+	return cmd_error(err, RK_REJECTED, nullptr,
 			 "the lock in RAFT_IF belongs to cluster %s, but the "
 			 "lines go to cluster %s",
 			 of_lock, expected);
@@ -117,7 +117,8 @@ request(struct sender *s, struct rk_appended *done, struct rk_error *err)
 {
 	struct channel *ch = s->channel;
 	struct state *state = s->state;
-	const struct rk_keyed keyed = {.key = s->key[0] != '\0' ? s->key : NULL,
+	const struct rk_keyed keyed = {.key = s->key[0] != '\0' ? s->key
+								: nullptr,
 				       .only_if = ch->fence.text};
 	struct rk_batch batch = {ch->lines, 0, state->next.session,
 				 state->next.seq, false};
@@ -132,7 +133,7 @@ request(struct sender *s, struct rk_appended *done, struct rk_error *err)
 				  state->pending_len - len,
 				  &ch->lines[batch.count++]);
 	cmd_progress(ch->cmd, "shipping");
-	cmd_progress_at(s->done_bytes, s->total_bytes, NULL);
+	cmd_progress_at(s->done_bytes, s->total_bytes, nullptr);
 	rc = rk_client_append_keyed(ch->client, &batch, &keyed, done, &there,
 				    err);
 	if (rc) {
@@ -176,7 +177,7 @@ recover(struct sender *s, bool has_expired, struct rk_error *err)
 		/* After a change of the key, the batch may have either one. */
 		last = expired_last_number(
 			s->channel->client, next.session,
-			is_same_key && s->key[0] != '\0' ? s->key : NULL);
+			is_same_key && s->key[0] != '\0' ? s->key : nullptr);
 		if (last > 0 && last + 1 >= next.seq) {
 			confirm_up_to(s, last);
 			begin_session(s);
@@ -215,7 +216,8 @@ send_pending(struct sender *s, struct rk_error *err)
 		rc = check_fence_cluster(s, err);
 	while (!rc && s->state->pending_len > 0) {
 		if (ch->signals.count > 0)
-			return cmd_error(err, RK_FAILED, NULL, "interrupted");
+			return cmd_error(err, RK_FAILED, nullptr,
+					 "interrupted");
 		rc = request(s, &done, err);
 		if (rc == RK_REJECTED && !ch->has_lost_lock &&
 		    recover(s, done.expired, err))
@@ -234,7 +236,8 @@ static size_t
 whole_len(const char *text, size_t len)
 {
 	const char *newline = memrchr(text, '\n', len);
-	const size_t lines = newline != NULL ? (size_t)(newline + 1 - text) : 0;
+	const size_t lines =
+		newline != nullptr ? (size_t)(newline + 1 - text) : 0;
 
 	return lines == len ? len
 			    : len - 1 - (len - 1 - lines) % CHANNEL_ENTRY_BYTES;
@@ -247,7 +250,7 @@ has_long_line(const char *text, size_t len)
 
 	for (; (size_t)(end - text) > CHANNEL_ENTRY_BYTES; text++) {
 		text = memrchr(text, '\n', CHANNEL_ENTRY_BYTES + 1);
-		if (text == NULL)
+		if (text == nullptr)
 			return true;
 	}
 	return false;
@@ -283,7 +286,7 @@ make_pending(struct sender *s, struct position *p, const char *text, size_t len)
 	if (p->inherited.seq != 0) {
 		s->state->next = p->inherited;
 		s->is_unsure = true;
-		p->inherited = (struct numbering){.seq = 0};
+		p->inherited = (struct numbering){};
 	}
 }
 
@@ -328,7 +331,7 @@ batch_len(const struct sender *s, const struct position *p, const char *text,
 		return len;
 	newline = memchr(text + s->turn.batch_bytes - 1, '\n',
 			 len - s->turn.batch_bytes + 1);
-	return newline != NULL ? (size_t)(newline + 1 - text) : len;
+	return newline != nullptr ? (size_t)(newline + 1 - text) : len;
 }
 
 /* Call this before each batch. The first one of a turn is always sent. */

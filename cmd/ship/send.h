@@ -40,13 +40,13 @@ void send_init(struct sender *s, struct channel *ch, struct state *state,
 void send_check_resend(struct sender *s);
 
 /* Append the pending lines, if there are any. A signal makes this fail. */
-RK_CHECKED enum rk_code send_pending(struct sender *s, struct rk_error *err);
+[[nodiscard]] enum rk_code send_pending(struct sender *s, struct rk_error *err);
 
 /* Append the lines from the position to the end of its file. With `is_closed`,
  * the last one needs no newline. It stops early, and sets `has_more`, if the
  * turn is over. The caller saves the state afterwards. */
-RK_CHECKED enum rk_code send_file(struct sender *s, struct position *p,
-				  bool is_closed, struct rk_error *err);
+[[nodiscard]] enum rk_code send_file(struct sender *s, struct position *p,
+				     bool is_closed, struct rk_error *err);
 
 /* Find the first entry of a text; returns the bytes that it takes. */
 size_t send_split(const char *text, size_t len, struct rk_data *entry);

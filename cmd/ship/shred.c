@@ -51,7 +51,7 @@ static bool
 has_noisy_log(const struct state *s, struct file *live)
 {
 	return is_noise(s->head, s->head_len) ||
-	       (live != NULL && logfile_load(live) &&
+	       (live != nullptr && logfile_load(live) &&
 		is_noise(live->head, live->head_len));
 }
 

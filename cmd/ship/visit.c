@@ -70,14 +70,15 @@ ask(void *search, const char *log, const struct file *f, struct role *role)
 	struct answer a;
 	bool is_own;
 
-	if (!names_is_archive(f->name) && logs_find(s->all, path.text) == NULL)
+	if (!names_is_archive(f->name) &&
+	    logs_find(s->all, path.text) == nullptr)
 		offer_to_search(s, q, f);
 	inquiry_ask(s->all, &q, &a);
-	is_own = a.role.log != NULL && strcmp(a.role.log, log) == 0;
+	is_own = a.role.log != nullptr && strcmp(a.role.log, log) == 0;
 	if (is_own && a.role.reason == REASON_SAME_LINES && !a.role.is_excluded)
 		search_warn_of_copy(s, f->path, a.role.original);
 	*role = a.role;
-	role->log = role->original = NULL;
+	role->log = role->original = nullptr;
 	return is_own;
 }
 
@@ -101,8 +102,8 @@ is_archive_of_other(const struct search *s, const struct log *l,
 		return false;
 	inquiry_ask(s->all, &q, &a);
 	other = a.role.reason == REASON_NAME ? logs_find(s->all, a.role.log)
-					     : NULL;
-	return other != NULL && other != l && other->has_state;
+					     : nullptr;
+	return other != nullptr && other != l && other->has_state;
 }
 
 static bool
@@ -112,7 +113,7 @@ is_foreign(void *search, const char *log, const struct file *f)
 	const struct log_file *const known =
 		logs_owner(s->all, &f->stamp, f->path);
 
-	if (known != NULL)
+	if (known != nullptr)
 		return strcmp(known->log->path, log) != 0;
 	return is_archive_of_other(s, logs_find(s->all, log), f);
 }
@@ -169,7 +170,7 @@ visit(struct search *s, struct log *l,
 		if (l->is_obsolete || live.type == TYPE_DANGLING)
 			return RK_OK;
 	}
-	if (l->state == NULL && log_open(l, err))
+	if (l->state == nullptr && log_open(l, err))
 		return err->code;
 	if (sh->has_many) {
 		logs_note_files(s->all, l);

@@ -9,8 +9,8 @@
 void visit_init(struct search *s);
 
 /* Open the log and do a pass, unless a new log turns out to be none. */
-RK_CHECKED enum rk_code visit_ship(struct search *s, struct log *l,
-				   struct rk_error *err);
+[[nodiscard]] enum rk_code visit_ship(struct search *s, struct log *l,
+				      struct rk_error *err);
 
 /* As visit_ship(), but with log_enroll() in place of the pass. False: that has
  * failed. If the cause lasts, the log's next pass reports it. */

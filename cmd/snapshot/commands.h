@@ -9,26 +9,26 @@ struct snapshot_cmd {
 	struct cmd cmd;
 	struct rk_restore restore;
 	bool verify;
-	const char *continues; /* An older file; or NULL. */
+	const char *continues; /* An older file; or null. */
 	/* The first member that answers is enough, even if it is cut off. */
 	bool stale;
-	/* NULL: a file named after the snapshot; "-": standard output. */
+	/* Null: a file named after the snapshot; "-": standard output. */
 	const char *output;
 };
 
 /* Each is the `run` of a struct cmd_command, and `program` is a struct
  * snapshot_cmd. */
-RK_CHECKED enum rk_code take_command(void *program, char **args,
-				     struct rk_error *err);
-RK_CHECKED enum rk_code take_list_command(void *program, char **args,
-					  struct rk_error *err);
-RK_CHECKED enum rk_code save_command(void *program, char **args,
-				     struct rk_error *err);
-RK_CHECKED enum rk_code inspect_command(void *program, char **args,
+[[nodiscard]] enum rk_code take_command(void *program, char **args,
 					struct rk_error *err);
-RK_CHECKED enum rk_code extract_command(void *program, char **args,
+[[nodiscard]] enum rk_code take_list_command(void *program, char **args,
+					     struct rk_error *err);
+[[nodiscard]] enum rk_code save_command(void *program, char **args,
 					struct rk_error *err);
-RK_CHECKED enum rk_code restore_command(void *program, char **args,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code inspect_command(void *program, char **args,
+					   struct rk_error *err);
+[[nodiscard]] enum rk_code extract_command(void *program, char **args,
+					   struct rk_error *err);
+[[nodiscard]] enum rk_code restore_command(void *program, char **args,
+					   struct rk_error *err);
 
 #endif /* SNAPSHOT_COMMANDS_H */

@@ -24,8 +24,8 @@ search_piece(struct copy_search *s, const char *data, size_t len)
 
 	memcpy(s->seam + KEPT_LEN, data, part);
 	s->is_found = memmem(s->seam, KEPT_LEN + part, KEPT_FIELD, KEPT_LEN) !=
-			      NULL ||
-		      memmem(data, len, KEPT_FIELD, KEPT_LEN) != NULL;
+			      nullptr ||
+		      memmem(data, len, KEPT_FIELD, KEPT_LEN) != nullptr;
 	memmove(s->seam, s->seam + part, KEPT_LEN - part);
 	memcpy(s->seam + KEPT_LEN - part, data + len - part, part);
 }
@@ -44,7 +44,7 @@ enum rk_code
 extract_command(void *program, char **args, struct rk_error *err)
 {
 	const struct snapshot_cmd *o = program;
-	struct copy_search search = {.is_found = false};
+	struct copy_search search = {};
 	struct rk_saved *s;
 	enum rk_code rc;
 	int fd;

@@ -49,10 +49,10 @@ inspect_command(void *program, char **args, struct rk_error *err)
 
 	if (saved_open(&o->cmd, args[0], &fd, &s, err))
 		return err->code;
-	if (o->continues != NULL)
+	if (o->continues != nullptr)
 		rc = check_continues(&o->cmd, s, o->continues, err);
 	if (!rc && o->verify)
-		rc = rk_saved_read(s, NULL, NULL, err);
+		rc = rk_saved_read(s, nullptr, nullptr, err);
 	info = rk_saved_info(s);
 	if (!rc && o->cmd.json)
 		fwrite(info->header, 1, info->header_len, stdout);

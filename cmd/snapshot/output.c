@@ -40,7 +40,7 @@ output_fail(const char *verb, const char *name, struct rk_error *err)
 {
 	const bool is_full = errno == ENOSPC || errno == EDQUOT;
 
-	return cmd_error(err, is_full ? RK_REJECTED : RK_FAILED, NULL,
+	return cmd_error(err, is_full ? RK_REJECTED : RK_FAILED, nullptr,
 			 "%s %s: %s", verb, name, strerror(errno));
 }
 
@@ -54,8 +54,9 @@ put(struct output *o, const void *data, size_t len, const char *name,
 	if (cmd_write_all(o->fd, data, len) < len)
 		return o->fd != STDOUT_FILENO
 			       ? output_fail("write", name, err)
-			       : cmd_error(err, RK_FAILED, NULL, "write %s: %s",
-					   name, strerror(errno));
+			       : cmd_error(err, RK_FAILED, nullptr,
+					   "write %s: %s", name,
+					   strerror(errno));
 	o->bytes += len;
 	return RK_OK;
 }
@@ -67,7 +68,7 @@ compress(const struct output *o, void *frame, size_t most)
 	ZSTD_CCtx *z = ZSTD_createCCtx();
 	size_t len;
 
-	if (z == NULL)
+	if (z == nullptr)
 		return (size_t)-1; /* An error for ZSTD_isError(). */
 	len = ZSTD_CCtx_setParameter(z, ZSTD_c_checksumFlag, 1);
 	if (!ZSTD_isError(len))
@@ -101,11 +102,11 @@ output_flush(struct output *o, const char *name, struct rk_error *err)
 
 	if (o->pending_len == 0)
 		return RK_OK;
-	frame = mem_resize(NULL, most, 1);
+	frame = mem_resize(nullptr, most, 1);
 	len = compress(o, frame, most);
 	o->pending_len = 0;
 	if (ZSTD_isError(len))
-		rc = cmd_error(err, RK_FAILED, NULL, "compress %s: %s", name,
+		rc = cmd_error(err, RK_FAILED, nullptr, "compress %s: %s", name,
 			       ZSTD_getErrorName(len));
 	else
 		rc = put_frame(o, frame, len, name, err);
@@ -121,8 +122,8 @@ output_write(struct output *o, const void *data, size_t len, const char *name,
 
 	if (!o->compresses)
 		return put(o, data, len, name, err);
-	if (o->pending == NULL)
-		o->pending = mem_resize(NULL, FRAME_BYTES, 1);
+	if (o->pending == nullptr)
+		o->pending = mem_resize(nullptr, FRAME_BYTES, 1);
 	for (at = 0; at < len; at += part) {
 		part = FRAME_BYTES - o->pending_len;
 		if (part > len - at)
@@ -140,7 +141,7 @@ void
 output_reset(struct output *o)
 {
 	mem_free(o->pending);
-	o->pending = NULL;
+	o->pending = nullptr;
 	o->pending_len = 0;
 	o->bytes = 0;
 }

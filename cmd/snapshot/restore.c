@@ -27,15 +27,15 @@ next_listed(const char **list, struct listed *m)
 {
 	const char *url = strchr(*list, '='), *port;
 
-	if (url == NULL)
+	if (url == nullptr)
 		return false;
-	m->id = strtoull(*list + strspn(*list, ", "), NULL, 10);
+	m->id = strtoull(*list + strspn(*list, ", "), nullptr, 10);
 	url += strncmp(url, "=http://", 8) == 0 ? 8 : 1;
 	snprintf(m->address, sizeof m->address, "%.*s",
 		 (int)strcspn(url, " /,"), url);
 	port = strrchr(m->address, ':');
-	m->host_len =
-		port != NULL ? (size_t)(port - m->address) : strlen(m->address);
+	m->host_len = port != nullptr ? (size_t)(port - m->address)
+				      : strlen(m->address);
 	*list = url + strcspn(url, ",");
 	return true;
 }
@@ -72,7 +72,7 @@ print_directory(const char *option, const char *dir, const struct listed *own,
 	snprintf(other, sizeof other, "%.*s%" PRIu64, (int)begin, dir, m->id);
 	if (m->id == own->id)
 		cmd_print_word(option, dir);
-	else if (begin < end && strtoull(dir + begin, NULL, 10) == own->id)
+	else if (begin < end && strtoull(dir + begin, nullptr, 10) == own->id)
 		cmd_print_word(option, other);
 	else if (is_on_same_host(own, m))
 		printf(" %sDIR-OF-%" PRIu64, option, m->id);
@@ -86,7 +86,7 @@ static void
 print_serve(const struct cmd *c, const struct rk_restore *what,
 	    const struct listed *own, const struct listed *m)
 {
-	const bool has_dir = c->tls.dir != NULL && c->tls.dir[0] != '\0';
+	const bool has_dir = c->tls.dir != nullptr && c->tls.dir[0] != '\0';
 
 	printf("raft-node serve");
 	print_directory("-D ", what->dir, own, m);
@@ -101,7 +101,7 @@ print_serve(const struct cmd *c, const struct rk_restore *what,
 	if (cmd_is_encrypted(&c->tls))
 		printf("%s --require-tls", has_dir ? "" : " --tls=TLS-DIR");
 	cmd_print_word("--cluster=", what->cluster);
-	if (what->cluster_name != NULL)
+	if (what->cluster_name != nullptr)
 		cmd_print_word("--cluster-name=", what->cluster_name);
 	putchar('\n');
 }
@@ -122,7 +122,7 @@ static void
 print_starts(const struct cmd *c, const struct rk_restore *what)
 {
 	const bool has_service = is_for_service(what);
-	struct listed own = {.id = 0}, m;
+	struct listed own = {}, m;
 	const char *list = what->cluster;
 	bool is_remote = false;
 
@@ -154,7 +154,7 @@ is_newer(const struct rk_snapshot *a, const struct rk_snapshot *b)
 	return a->term != b->term ? a->term > b->term : a->index > b->index;
 }
 
-/* Open the most up-to-date of `files`, a list that ends with NULL. */
+/* Open the most up-to-date of `files`, a list that ends with null. */
 static enum rk_code
 open_best(const struct cmd *c, char *const *files, int *fd, struct rk_saved **s,
 	  struct rk_error *err)
@@ -167,7 +167,7 @@ open_best(const struct cmd *c, char *const *files, int *fd, struct rk_saved **s,
 
 	if (saved_open(c, best, fd, s, err))
 		return err->code;
-	for (i = 1; files[i] != NULL; i++) {
+	for (i = 1; files[i] != nullptr; i++) {
 		if (saved_open(c, files[i], &next_fd, &next, err)) {
 			saved_close(*fd, *s);
 			return err->code;
@@ -210,7 +210,7 @@ restore_command(void *program, char **args, struct rk_error *err)
 	enum rk_code rc;
 	int fd;
 
-	if (what->dir == NULL || what->id == 0 || what->cluster == NULL)
+	if (what->dir == nullptr || what->id == 0 || what->cluster == nullptr)
 		cmd_usage(&o->cmd, "restore needs -D, --id and --members");
 	if (open_best(&o->cmd, args, &fd, &s, err))
 		return err->code;

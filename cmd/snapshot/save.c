@@ -49,12 +49,12 @@ begin_save(struct target *t, const void *data, size_t len)
 	cmd_progress(t->cmd, "saving");
 	if (isatty(t->output.fd))
 		cmd_progress_end();
-	if (size == NULL)
+	if (size == nullptr)
 		return;
 	size += strlen(name);
 	snprintf(digits, sizeof digits, "%.*s",
 		 (int)(len - (size_t)(size - (const char *)data)), size);
-	t->total_bytes = strtoull(digits, NULL, 10);
+	t->total_bytes = strtoull(digits, nullptr, 10);
 }
 
 static bool
@@ -67,7 +67,7 @@ write_piece(void *user, const void *data, size_t len)
 	if (output_write(&t->output, data, len, t->name, &t->error))
 		return false;
 	t->bytes += len;
-	cmd_progress_at(t->bytes, t->total_bytes, NULL);
+	cmd_progress_at(t->bytes, t->total_bytes, nullptr);
 	return true;
 }
 
@@ -90,7 +90,7 @@ fetch_once(struct target *t, struct rk_error *err)
 		if (rc)
 			return rc;
 	}
-	rc = rk_client_snapshot_save(t->client, t->stale ? own.id : NULL,
+	rc = rk_client_snapshot_save(t->client, t->stale ? own.id : nullptr,
 				     write_piece, t, err);
 	if (!rc)
 		rc = output_flush(&t->output, t->name, &t->error);
@@ -145,7 +145,7 @@ verify(const struct cmd *c, int fd, const char *name, char id[48],
 	rc = rk_saved_open(fd, name, &s, err);
 	if (rc)
 		return rc;
-	rc = rk_saved_read(s, NULL, NULL, err);
+	rc = rk_saved_read(s, nullptr, nullptr, err);
 	memcpy(id, rk_saved_info(s)->snapshot.id, 48);
 	rk_saved_close(s);
 	return rc;
@@ -229,14 +229,15 @@ save_in_place(struct target *t, const char *file, struct rk_error *err)
 		return save_to_output(t, err);
 	t->output.fd = open(file, O_WRONLY | O_CLOEXEC);
 	if (t->output.fd < 0)
-		return cmd_error(err, RK_FAILED, NULL, "%s: %s", file,
+		return cmd_error(err, RK_FAILED, nullptr, "%s: %s", file,
 				 strerror(errno));
 	if (S_ISLNK(named.st_mode) ||
 	    (fstat(t->output.fd, &opened) == 0 &&
 	     opened.st_dev == named.st_dev && opened.st_ino == named.st_ino))
 		rc = fetch(t, file, err);
 	else
-		rc = cmd_error(err, RK_FAILED, NULL, "%s was replaced", file);
+		rc = cmd_error(err, RK_FAILED, nullptr, "%s was replaced",
+			       file);
 	close(t->output.fd);
 	return rc;
 }
@@ -265,9 +266,9 @@ remove_orphans(const char *file)
 
 	snprintf(path, sizeof path, "%s", file);
 	dir = opendir(dirname(path));
-	if (dir == NULL)
+	if (dir == nullptr)
 		return;
-	while ((e = readdir(dir)) != NULL) {
+	while ((e = readdir(dir)) != nullptr) {
 		if (fnmatch("*raft-snapshot.[0-9]*.part", e->d_name, 0) != 0)
 			continue;
 		fd = openat(dirfd(dir), e->d_name,
@@ -306,7 +307,7 @@ is_set(const char *variable)
 {
 	const char *value = getenv(variable);
 
-	return value != NULL && value[0] != '\0';
+	return value != nullptr && value[0] != '\0';
 }
 
 /* Write to a file with a temporary name until the snapshot is complete. */
@@ -347,18 +348,18 @@ save_command(void *program, char **args, struct rk_error *err)
 			   .client = take_open_client(o),
 			   .stale = o->stale,
 			   .output.fd = STDOUT_FILENO};
-	const char *file = args[0] != NULL ? args[0] : o->output;
+	const char *file = args[0] != nullptr ? args[0] : o->output;
 	enum rk_code rc;
 
-	if (args[0] != NULL && o->output != NULL)
+	if (args[0] != nullptr && o->output != nullptr)
 		cmd_usage(&o->cmd, "save: give either FILE or -o");
-	if (file != NULL && strcmp(file, "-") == 0)
+	if (file != nullptr && strcmp(file, "-") == 0)
 		rc = save_to_output(&t, err);
-	else if (file != NULL &&
+	else if (file != nullptr &&
 		 (is_standard_output(file) || is_special_file(file)))
 		rc = save_in_place(&t, file, err);
 	else
-		rc = save_to_temporary(&t, file != NULL ? file : "", err);
+		rc = save_to_temporary(&t, file != nullptr ? file : "", err);
 	output_reset(&t.output);
 	rk_client_close(t.client);
 	if (t.signals.count > 0)

@@ -20,7 +20,7 @@ saved_open(const struct cmd *c, const char *file, int *fd, struct rk_saved **s,
 	*fd = is_stdin ? STDIN_FILENO : open(file, O_RDONLY | O_CLOEXEC);
 	if (*fd < 0)
 		return cmd_error(err, errno == ENOENT ? RK_ABSENT : RK_FAILED,
-				 NULL, "%s: %s", file, strerror(errno));
+				 nullptr, "%s: %s", file, strerror(errno));
 	rc = rk_saved_open(*fd, is_stdin ? "standard input" : file, s, err);
 	if (rc)
 		close(*fd);

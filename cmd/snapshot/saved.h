@@ -6,9 +6,9 @@
 #include "shared/cmd.h"
 
 /* `file` may be "-" for standard input. */
-RK_CHECKED enum rk_code saved_open(const struct cmd *c, const char *file,
-				   int *fd, struct rk_saved **s,
-				   struct rk_error *err);
+[[nodiscard]] enum rk_code saved_open(const struct cmd *c, const char *file,
+				      int *fd, struct rk_saved **s,
+				      struct rk_error *err);
 
 void saved_close(int fd, struct rk_saved *s);
 

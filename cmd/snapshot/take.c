@@ -12,8 +12,8 @@ static void
 add_row(void *table, const struct rk_snapshot *s)
 {
 	table_text(table, "id", "ID", -20, s->id);
-	table_number(table, "index", NULL, 0, s->index);
-	table_number(table, "term", NULL, 0, s->term);
+	table_number(table, "index", nullptr, 0, s->index);
+	table_number(table, "term", nullptr, 0, s->term);
 	table_number(table, "bytes", "BYTES", 12, s->bytes);
 	table_text(table, "time", "TIME", -24, s->time);
 	table_text(table, "machine", "MACHINE", -1, s->machine);

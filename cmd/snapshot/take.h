@@ -10,8 +10,9 @@
 struct rk_client *take_open_client(struct snapshot_cmd *o);
 
 /* Take a snapshot of a single member's entries, and report its last index. */
-RK_CHECKED enum rk_code take_stale(const struct cmd *c,
-				   struct rk_client *client,
-				   struct rk_snapshot *s, struct rk_error *err);
+[[nodiscard]] enum rk_code take_stale(const struct cmd *c,
+				      struct rk_client *client,
+				      struct rk_snapshot *s,
+				      struct rk_error *err);
 
 #endif /* SNAPSHOT_TAKE_H */

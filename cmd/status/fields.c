@@ -62,7 +62,7 @@ static const struct object {
 #define DIGITS "0123456789"
 
 /* If `name` begins with what the first word of `pattern` describes, return the
- * rest of it; otherwise NULL. A comma ends the name. */
+ * rest of it; otherwise null. A comma ends the name. */
 static const char *
 after_pattern(const char *name, const char *pattern)
 {
@@ -76,7 +76,7 @@ after_pattern(const char *name, const char *pattern)
 		else
 			len = *name == *pattern;
 		if (len == 0)
-			return NULL;
+			return nullptr;
 	}
 	return name;
 }
@@ -87,12 +87,12 @@ is_end(const char *name)
 	return *name == ',' || *name == '\0';
 }
 
-/* What follows the next `separator` in `list`; NULL if there is none. */
+/* What follows the next `separator` in `list`; null if there is none. */
 static const char *
 next_item(const char *list, char separator)
 {
 	list = strchr(list, separator);
-	return list != NULL ? list + 1 : NULL;
+	return list != nullptr ? list + 1 : nullptr;
 }
 
 static bool
@@ -101,11 +101,11 @@ has_field(const struct object *o, const char *name)
 	const char *word, *rest;
 
 	name = after_pattern(name, o->path);
-	if (name == NULL)
+	if (name == nullptr)
 		return false;
-	for (word = o->names; word != NULL; word = next_item(word, ' ')) {
+	for (word = o->names; word != nullptr; word = next_item(word, ' ')) {
 		rest = after_pattern(name, word);
-		if (rest != NULL && is_end(rest))
+		if (rest != nullptr && is_end(rest))
 			return true;
 	}
 	return false;
@@ -140,7 +140,7 @@ suggest(enum fields_view view, const char *name, char *text, size_t size)
 			continue;
 		snprintf(text, size, "; did you mean '%s%.*s'?", o->path,
 			 (int)strcspn(name, ","), name);
-		while ((number = strchr(text, '#')) != NULL)
+		while ((number = strchr(text, '#')) != nullptr)
 			*number = '0';
 		return;
 	}
@@ -155,7 +155,7 @@ fields_check(const struct cmd *c, enum fields_view view, const char *list)
 	char question[128] = "";
 	const char *name;
 
-	for (name = list; name != NULL; name = next_item(name, ',')) {
+	for (name = list; name != nullptr; name = next_item(name, ',')) {
 		if (is_known(view, name))
 			continue;
 		suggest(view, name, question, sizeof question);
@@ -185,7 +185,7 @@ skip_value(const char *p)
 {
 	int depth = 0;
 
-	while (depth > 0 || strchr(",]}" BLANKS, *p) == NULL) {
+	while (depth > 0 || strchr(",]}" BLANKS, *p) == nullptr) {
 		depth += (*p == '[' || *p == '{') - (*p == ']' || *p == '}');
 		p = *p == '"' ? skip_string(p) : p + 1;
 	}
@@ -207,7 +207,7 @@ descend(const char *value, const char *rest)
 {
 	if (is_end(rest))
 		return value;
-	return *rest == '.' ? find(value, rest + 1) : NULL;
+	return *rest == '.' ? find(value, rest + 1) : nullptr;
 }
 
 static const char *
@@ -219,17 +219,17 @@ find_element(const char *array, const char *name)
 
 	for (; number > 0 && *p != ']'; number--)
 		p = skip_separator(skip_value(p));
-	return *p != ']' && rest != name ? descend(p, rest) : NULL;
+	return *p != ']' && rest != name ? descend(p, rest) : nullptr;
 }
 
 /* The names of clients can have dots, so more than one key may fit. */
 static const char *
 find_member(const char *object, const char *name)
 {
-	const char *p = skip_separator(object + 1), *value, *found = NULL;
+	const char *p = skip_separator(object + 1), *value, *found = nullptr;
 	size_t len;
 
-	while (found == NULL && *p != '}') {
+	while (found == nullptr && *p != '}') {
 		len = (size_t)(skip_string(p) - p) - 2;
 		value = skip_separator(skip_string(p));
 		if (strncmp(name, p + 1, len) == 0)
@@ -239,13 +239,13 @@ find_member(const char *object, const char *name)
 	return found;
 }
 
-/* Where the field `name` of `value` begins; NULL if there is none. */
+/* Where the field `name` of `value` begins; null if there is none. */
 static const char *
 find(const char *value, const char *name)
 {
 	if (*value == '[')
 		return find_element(value, name);
-	return *value == '{' ? find_member(value, name) : NULL;
+	return *value == '{' ? find_member(value, name) : nullptr;
 }
 
 /* ---- printing ---- */
@@ -264,7 +264,7 @@ print_escape(const char *p)
 		return p + 2;
 	}
 	memcpy(digits, p + 2, 4);
-	byte = (char)strtol(digits, NULL, 16);
+	byte = (char)strtol(digits, nullptr, 16);
 	if (strcmp(digits, "0080") < 0)
 		cmd_print_escaped(stdout, &byte, 1);
 	else
@@ -290,14 +290,14 @@ print_value(const char *p)
 {
 	const char *end;
 
-	if (p == NULL || strncmp(p, "null", 4) == 0) {
+	if (p == nullptr || strncmp(p, "null", 4) == 0) {
 		putchar('-');
 	} else if (*p == '"') {
 		print_string(p);
 	} else {
 		/* In JSON, these characters can only stand between values. */
 		for (end = skip_value(p); p < end; p++) {
-			if (strchr("\t\r\n", *p) == NULL)
+			if (strchr("\t\r\n", *p) == nullptr)
 				putchar(*p);
 		}
 	}
@@ -307,7 +307,7 @@ void
 fields_begin_row(struct fields_row *row)
 {
 	row->to = open_memstream(&row->text, &row->len);
-	if (row->to == NULL)
+	if (row->to == nullptr)
 		abort();
 }
 
@@ -318,9 +318,9 @@ fields_end_row(struct fields_row *row, const char *list)
 
 	if (fclose(row->to) != 0)
 		abort();
-	if (list == NULL)
+	if (list == nullptr)
 		fputs(row->text, stdout);
-	for (name = list; name != NULL; name = next_item(name, ',')) {
+	for (name = list; name != nullptr; name = next_item(name, ',')) {
 		if (name != list)
 			putchar('\t');
 		print_value(find(row->text, name));

@@ -20,7 +20,7 @@ struct fields_row {
 
 void fields_begin_row(struct fields_row *row);
 /* Print one line, and release the row. The line has the fields of `list`; or
- * the whole object, if that is NULL. */
+ * the whole object, if that is null. */
 void fields_end_row(struct fields_row *row, const char *list);
 
 #endif /* STATUS_FIELDS_H */

@@ -18,7 +18,7 @@ known(bool is_known, uint64_t number)
 	return is_known ? number : TABLE_NONE;
 }
 
-/* The member's first warning; NULL if it has none. */
+/* The member's first warning; null if it has none. */
 static const char *
 warning_of(const struct rk_member_status *m, bool with_brief,
 	   char text[CELL_BYTES])
@@ -31,16 +31,16 @@ warning_of(const struct rk_member_status *m, bool with_brief,
 				    CELL_BYTES))
 			return text;
 	}
-	return NULL;
+	return nullptr;
 }
 
-/* The column ERROR of a member without an error; NULL: nothing. */
+/* The column ERROR of a member without an error; null: nothing. */
 static const char *
 remark_on(const struct rk_member_status *m, char text[CELL_BYTES])
 {
-	if (warning_of(m, true, text) != NULL)
+	if (warning_of(m, true, text) != nullptr)
 		return text;
-	return m->indirect ? "not reachable from here" : NULL;
+	return m->indirect ? "not reachable from here" : nullptr;
 }
 
 static const char *
@@ -54,7 +54,7 @@ role_of(const struct rk_member_status *m)
 {
 	if (m->reachable)
 		return m->role;
-	return m->witness ? "witness" : NULL;
+	return m->witness ? "witness" : nullptr;
 }
 
 /* The member's lag, and the state of the leader's stream to it; for a snapshot
@@ -73,8 +73,8 @@ add_stream(struct table *t, const struct rk_member_status *m)
 				 (double)s->snapshot_bytes);
 	else
 		snprintf(text, sizeof text, "%s", s->state);
-	table_number(t, NULL, "LAG", 1, known(cmd_lag_is_known(m), s->lag));
-	table_text(t, NULL, "STREAM", -1, m->has_stream ? text : NULL);
+	table_number(t, nullptr, "LAG", 1, known(cmd_lag_is_known(m), s->lag));
+	table_text(t, nullptr, "STREAM", -1, m->has_stream ? text : nullptr);
 }
 
 static void
@@ -86,7 +86,7 @@ add_size(struct table *t, const char *heading, const struct rk_member_status *m,
 
 	if (bytes != TABLE_NONE)
 		size_format(text, bytes, is_terminal ? " " : "");
-	table_text(t, NULL, heading, 1, text);
+	table_text(t, nullptr, heading, 1, text);
 }
 
 static void
@@ -98,11 +98,11 @@ add_verbose(struct table *t, const struct rk_member_status *m, bool is_terminal)
 
 	snprintf(text, sizeof text, "%" PRIu64 "/%" PRIu64 "B",
 		 m->stream.inflight_requests, m->stream.inflight_bytes);
-	table_text(t, NULL, "INFLIGHT", 1, m->has_stream ? text : NULL);
-	table_number(t, NULL, "FAILED", 1,
+	table_text(t, nullptr, "INFLIGHT", 1, m->has_stream ? text : nullptr);
+	table_number(t, nullptr, "FAILED", 1,
 		     known(m->has_stream, m->stream.errors));
 	table_number(
-		t, NULL, "FIRST", 1,
+		t, nullptr, "FIRST", 1,
 		known(!m->witness, cmd_member_number(m, "kept", TABLE_NONE)));
 	add_size(t, "USED", m, "disk_used_bytes", is_terminal);
 	add_size(t, "FREE", m, "disk_free_bytes", is_terminal);
@@ -111,38 +111,39 @@ add_verbose(struct table *t, const struct rk_member_status *m, bool is_terminal)
 			 minutes / (24 * 60));
 	else
 		age_format_hours(minutes, text);
-	table_text(t, NULL, "LASTS", 1, lasts_ms != TABLE_NONE ? text : NULL);
+	table_text(t, nullptr, "LASTS", 1,
+		   lasts_ms != TABLE_NONE ? text : nullptr);
 }
 
 static void
 add_member(struct table *t, const struct cmd *c,
 	   const struct rk_member_status *m, bool is_terminal)
 {
-	const char *error = m->error[0] != '\0' ? m->error : NULL;
+	const char *error = m->error[0] != '\0' ? m->error : nullptr;
 	char text[CELL_BYTES] = "never";
 	bool up = m->reachable, has_data = up && !m->witness;
 
-	if (!up || error != NULL)
+	if (!up || error != nullptr)
 		table_highlight(t);
-	table_number(t, NULL, "ID", -1, known(m->id != 0, m->id));
-	table_text(t, NULL, "ROLE", -1, role_of(m));
-	table_text(t, NULL, "ADDR", -1, host_and_port(m));
-	table_number(t, NULL, "TERM", 1, known(up, m->term));
-	table_number(t, NULL, "LAST", 1, known(up, m->last));
-	table_number(t, NULL, "COMMIT", 1, known(up, m->commit));
-	table_number(t, NULL, "APPLIED", 1, known(has_data, m->applied));
+	table_number(t, nullptr, "ID", -1, known(m->id != 0, m->id));
+	table_text(t, nullptr, "ROLE", -1, role_of(m));
+	table_text(t, nullptr, "ADDR", -1, host_and_port(m));
+	table_number(t, nullptr, "TERM", 1, known(up, m->term));
+	table_number(t, nullptr, "LAST", 1, known(up, m->last));
+	table_number(t, nullptr, "COMMIT", 1, known(up, m->commit));
+	table_number(t, nullptr, "APPLIED", 1, known(has_data, m->applied));
 	add_stream(t, m);
 	table_number(
-		t, NULL, "SNAPSHOT", 1,
+		t, nullptr, "SNAPSHOT", 1,
 		known(has_data && m->snapshot_index > 0, m->snapshot_index));
 	if (m->stream.contact_ms_ago != UINT64_MAX)
 		snprintf(text, sizeof text, "%" PRIu64 "ms",
 			 m->stream.contact_ms_ago);
-	table_text(t, NULL, "CONTACT", 1, m->has_stream ? text : NULL);
+	table_text(t, nullptr, "CONTACT", 1, m->has_stream ? text : nullptr);
 	if (c->verbose)
 		add_verbose(t, m, is_terminal);
-	table_text(t, NULL, "ERROR", -1,
-		   error != NULL ? error : remark_on(m, text));
+	table_text(t, nullptr, "ERROR", -1,
+		   error != nullptr ? error : remark_on(m, text));
 	table_end_row(t);
 }
 
@@ -176,7 +177,7 @@ write_object(FILE *to, const struct cmd *c, const struct rk_member_status *m)
 		cmd_print_json_text(to, m->error);
 	else
 		fputs("null", to);
-	fprintf(to, ",\"status\":%s}", m->json != NULL ? m->json : "null");
+	fprintf(to, ",\"status\":%s}", m->json != nullptr ? m->json : "null");
 }
 
 void
@@ -202,15 +203,15 @@ table_print_brief(const struct cmd *c, const struct rk_cluster_status *s)
 	const char *warning;
 
 	for (m = s->members; m < s->members + s->count; m++) {
-		warning = m->error[0] == '\0' ? remark_on(m, text) : NULL;
+		warning = m->error[0] == '\0' ? remark_on(m, text) : nullptr;
 		if (!m->reachable || m->error[0] != '\0')
 			table_highlight(&t);
-		table_number(&t, NULL, "ID", -1, known(m->id != 0, m->id));
-		table_text(&t, NULL, "ROLE", -1, role_of(m));
+		table_number(&t, nullptr, "ID", -1, known(m->id != 0, m->id));
+		table_text(&t, nullptr, "ROLE", -1, role_of(m));
 		add_stream(&t, m);
-		table_text(&t, NULL, "ADDR", -1, host_and_port(m));
-		table_text(&t, NULL, "ERROR", 0,
-			   warning != NULL ? warning : m->error);
+		table_text(&t, nullptr, "ADDR", -1, host_and_port(m));
+		table_text(&t, nullptr, "ERROR", 0,
+			   warning != nullptr ? warning : m->error);
 		table_end_row(&t);
 	}
 	table_flush(&t);
@@ -246,7 +247,7 @@ table_for_plugin(const struct rk_cluster_status *s)
 	if (s->verdict == RK_HEALTHY && strcmp(text, PROBLEM_SIGNER_LOST) == 0)
 		return RK_DEGRADED;
 	for (i = 0; i < s->count && s->verdict == RK_HEALTHY; i++) {
-		if (warning_of(&s->members[i], false, text) != NULL)
+		if (warning_of(&s->members[i], false, text) != nullptr)
 			return RK_DEGRADED;
 	}
 	return (int)s->verdict;

@@ -12,7 +12,7 @@ void table_print_members(const struct cmd *c, const struct rk_cluster_status *s,
 			 bool is_terminal);
 
 /* Print a JSON object for each member; or only its `fields`, unless that is
- * NULL. */
+ * null. */
 void table_print_objects(const struct cmd *c, const struct rk_cluster_status *s,
 			 const char *fields);
 

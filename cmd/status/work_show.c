@@ -118,12 +118,12 @@ add_row(struct table *t, const struct work *w, const char *kind,
 
 	if (needs_attention(row))
 		table_highlight(t);
-	table_text(t, NULL, "KIND", -1, kind);
-	table_text(t, NULL, "NAME", -1, row->name);
-	table_text(t, NULL, w->is_stale ? "LAST KNOWN STATE" : "STATE", -1,
+	table_text(t, nullptr, "KIND", -1, kind);
+	table_text(t, nullptr, "NAME", -1, row->name);
+	table_text(t, nullptr, w->is_stale ? "LAST KNOWN STATE" : "STATE", -1,
 		   row->state);
-	table_text(t, NULL, "WHERE", -1, row->where);
-	table_text(t, NULL, "SINCE", -1,
+	table_text(t, nullptr, "WHERE", -1, row->where);
+	table_text(t, nullptr, "SINCE", -1,
 		   work_format_since(since, since_ms(&row->is),
 				     w->summary.time_ms));
 	table_end_row(t);
@@ -196,7 +196,7 @@ print_objects(const struct work *w, const char *fields)
 static int
 print_all(const struct cmd *c, const struct work *w, const char *fields)
 {
-	const bool is_table = !c->json && fields == NULL;
+	const bool is_table = !c->json && fields == nullptr;
 
 	if (!is_table)
 		print_objects(w, fields);
@@ -217,7 +217,7 @@ int
 work_show(const struct cmd *c, struct rk_client *client, bool prints,
 	  const char *fields, const char *metrics_dir)
 {
-	struct work w = {.count = 0};
+	struct work w = {};
 	struct rk_error err;
 	int status = RK_OK;
 	enum rk_code rc = get_soon(c, &w, client, &err);
@@ -230,9 +230,9 @@ work_show(const struct cmd *c, struct rk_client *client, bool prints,
 		status = print_all(c, &w, fields);
 	if (!rc && w.is_stale)
 		status = fail_stale(c, prints);
-	if (metrics_dir != NULL &&
+	if (metrics_dir != nullptr &&
 	    metrics_write(metrics_dir, rk_client_cluster(client),
-			  rc || w.is_stale ? NULL : &w, &err))
+			  rc || w.is_stale ? nullptr : &w, &err))
 		status = cmd_fail(c, &err);
 	work_clear(&w);
 	return status;
@@ -266,7 +266,7 @@ print_group(const struct cmd *c, const struct cmd_groups_row *g,
 
 	if (!is_exact)
 		left = last >= g->position ? last + 1 - g->position : 0;
-	if (!c->json && fields == NULL) {
+	if (!c->json && fields == nullptr) {
 		width = cmd_print_escaped(stdout, g->name, strlen(g->name));
 		printf("%*s %10" PRIu64 " %10" PRIu64 " %7zu\n",
 		       width < 20 ? 20 - (int)width : 0, "", g->position, left,
@@ -289,7 +289,7 @@ print_groups(const struct cmd *c, struct rk_client *client,
 	     const struct cmd_groups *groups, const struct work *w,
 	     const char *fields, struct rk_error *err)
 {
-	const bool is_table = !c->json && fields == NULL;
+	const bool is_table = !c->json && fields == nullptr;
 	struct rk_cluster_status *s;
 	size_t inexact = 0, i;
 	rk_index last = 0;
@@ -323,7 +323,7 @@ work_show_groups(const struct cmd *c, struct rk_client *client,
 		 const char *fields)
 {
 	enum rk_level level = choose_level(c, client);
-	struct work w = {.count = 0};
+	struct work w = {};
 	struct cmd_groups groups;
 	struct rk_error err;
 	enum rk_code rc = cmd_groups_read(client, level, &groups, &err);

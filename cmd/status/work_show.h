@@ -10,7 +10,7 @@
 size_t work_print(const struct cmd *c, const struct work *w, size_t most);
 
 /* --work and --metrics: print the table if `prints`, and write the metrics if
- * `metrics_dir` is not NULL. `fields` is the value of --fields, or NULL.
+ * `metrics_dir` is not null. `fields` is the value of --fields, or null.
  * Returns the exit status. */
 int work_show(const struct cmd *c, struct rk_client *client, bool prints,
 	      const char *fields, const char *metrics_dir);

@@ -13,7 +13,6 @@
 #ifndef BASE_BUDGET_H
 #define BASE_BUDGET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct budget {

@@ -4,7 +4,6 @@
 #define BASE_BYTES_H
 
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
@@ -53,7 +52,7 @@ static inline void
 bytes_append(struct bytes *b, const void *data, size_t len)
 {
 	if (len == 0)
-		return; /* `data` may be NULL. */
+		return; /* `data` may be null. */
 	memcpy(bytes_reserve(b, len), data, len);
 	b->len += len;
 }
@@ -97,7 +96,7 @@ uint64_t bytes_get_u64(const uint8_t *p);
 bool bytes_parse_u64(const char *text, size_t len, uint64_t max, uint64_t *n);
 
 /* Get the first item of a comma-separated list, without surrounding blanks.
- * Returns the start of the next item, or NULL after the last. A trailing comma
+ * Returns the start of the next item, or null after the last. A trailing comma
  * is allowed. */
 const char *bytes_list_part(const char *list, struct slice *part);
 

@@ -22,7 +22,7 @@ trim(char *text)
 
 	text += strspn(text, BLANKS);
 	len = strlen(text);
-	while (len != 0 && strchr(BLANKS, text[len - 1]) != NULL)
+	while (len != 0 && strchr(BLANKS, text[len - 1]) != nullptr)
 		text[--len] = '\0';
 	return text;
 }
@@ -70,7 +70,7 @@ is_typographic(const char *text)
 	size_t i;
 
 	for (i = 0; i < sizeof marks / sizeof marks[0]; i++) {
-		if (strstr(text, marks[i]) != NULL)
+		if (strstr(text, marks[i]) != nullptr)
 			return true;
 	}
 	return false;
@@ -87,7 +87,7 @@ read_value(char **text, struct rk_error *err)
 	/* A # only begins a comment at the start of a word. */
 	for (; *p != '\0'; p++) {
 		if (*p == '#' &&
-		    (p == *text || strchr(BLANKS, p[-1]) != NULL)) {
+		    (p == *text || strchr(BLANKS, p[-1]) != nullptr)) {
 			*p = '\0';
 			break;
 		}
@@ -103,7 +103,7 @@ read_value(char **text, struct rk_error *err)
 
 /* ---- a line ---- */
 
-/* Split `line` into `setting`, whose name is NULL if the line has none. */
+/* Split `line` into `setting`, whose name is null if the line has none. */
 static enum rk_code
 read_line(char *line, const char *form, struct conf_line *setting,
 	  struct rk_error *err)
@@ -111,12 +111,12 @@ read_line(char *line, const char *form, struct conf_line *setting,
 	char *equals;
 	char *value;
 
-	setting->name = NULL;
+	setting->name = nullptr;
 	line = trim(line);
 	if (*line == '\0' || *line == '#')
 		return RK_OK;
 	equals = strchr(line, '=');
-	if (equals == NULL) {
+	if (equals == nullptr) {
 		error_set(err, RK_USAGE, "'%.64s' is not `key = value'", line);
 		return error_hint(err, "%s", form);
 	}
@@ -141,7 +141,7 @@ read_file(const char *path, struct bytes *text, struct rk_error *err)
 	FILE *in = fopen(path, "re");
 	enum rk_code rc = RK_OK;
 
-	if (in == NULL)
+	if (in == nullptr)
 		return error_set(err, RK_USAGE, "%s: %s", path,
 				 strerror(errno));
 	text->len = fread(bytes_reserve(text, FILE_BYTES), 1, FILE_BYTES, in);
@@ -154,7 +154,7 @@ read_file(const char *path, struct bytes *text, struct rk_error *err)
 	return rc;
 }
 
-/* End the string `line` at the end of its line. Returns the next line, or NULL
+/* End the string `line` at the end of its line. Returns the next line, or null
  * after the last one. */
 static char *
 cut_line(char *line, const char *end)
@@ -163,7 +163,7 @@ cut_line(char *line, const char *end)
 	bool is_pair = p[0] == '\r' && p[1] == '\n';
 
 	if (p == end)
-		return NULL;
+		return nullptr;
 	*p = '\0';
 	return p + 1 + is_pair;
 }
@@ -174,7 +174,7 @@ conf_file_read(const char *path, const char *form,
 				    struct rk_error *err),
 	       void *user, struct rk_error *err)
 {
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	enum rk_code rc = read_file(path, &text, err);
 	struct conf_line setting = {.path = path};
 	char *line, *next;
@@ -189,11 +189,11 @@ conf_file_read(const char *path, const char *form,
 			       path);
 	if (rc)
 		goto out;
-	for (line = (char *)text.data; line != NULL && !rc; line = next) {
+	for (line = (char *)text.data; line != nullptr && !rc; line = next) {
 		next = cut_line(line, (char *)text.data + text.len - 1);
 		setting.number++;
 		rc = read_line(line, form, &setting, err);
-		if (!rc && setting.name != NULL)
+		if (!rc && setting.name != nullptr)
 			rc = take(user, &setting, err);
 	}
 	if (rc)

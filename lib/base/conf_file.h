@@ -18,7 +18,7 @@ struct conf_line {
 
 /* Call `take` for each setting, until it fails. Errors name the file and the
  * line. `form` is the hint for a line without `=`. */
-RK_CHECKED enum rk_code
+[[nodiscard]] enum rk_code
 conf_file_read(const char *path, const char *form,
 	       enum rk_code (*take)(void *user, const struct conf_line *line,
 				    struct rk_error *err),

@@ -6,7 +6,6 @@
 #ifndef BASE_DAMPER_H
 #define BASE_DAMPER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -24,8 +24,8 @@ enum rk_code error_hint(struct rk_error *err, const char *format, ...)
  * otherwise a released one never changes. A released handle such as struct
  * rk_client has no definition, and points to a private structure: abidiff would
  * take its fields for a part of the interface. */
-RK_CHECKED enum rk_code error_check_spare(const uint64_t spare[8],
-					  const char *name,
-					  struct rk_error *err);
+[[nodiscard]] enum rk_code error_check_spare(const uint64_t spare[8],
+					     const char *name,
+					     struct rk_error *err);
 
 #endif /* BASE_ERROR_H */

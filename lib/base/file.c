@@ -21,7 +21,7 @@
 #include "base/mem.h"
 #include "base/statx.h"
 
-_Static_assert(sizeof(off_t) == 8, "compile with -D_FILE_OFFSET_BITS=64");
+static_assert(sizeof(off_t) == 8, "compile with -D_FILE_OFFSET_BITS=64");
 
 static const int mode_flags[] = {
 	[FILE_READ] = O_RDONLY,
@@ -137,7 +137,7 @@ file_write_at(int fd, const struct iovec *parts, int count, uint64_t offset,
 
 	assert(count > 0);
 	assert((size_t)count <= LEN(left));
-	_Static_assert(LEN(left) <= UIO_MAXIOV, "one call takes them all");
+	static_assert(LEN(left) <= UIO_MAXIOV, "one call takes them all");
 	memcpy(left, parts, (size_t)count * sizeof *parts);
 	count = skip_parts(left, count, 0);
 	while (count > 0) {
@@ -305,7 +305,7 @@ file_sync_and_drop(int fd, struct rk_error *err)
 static bool
 identify(int fd, const char *path, struct statx *x)
 {
-	*x = (struct statx){0}; /* The memory sanitizer misses the call. */
+	*x = (struct statx){}; /* The memory sanitizer misses the call. */
 	errno = 0;
 	return statx(fd, path, AT_EMPTY_PATH, STATX_INO | STATX_NLINK, x) ==
 		       0 &&
@@ -381,7 +381,7 @@ file_absolute_path(const char *path)
 {
 	struct path here = {""};
 
-	if (path[0] == '/' || getcwd(here.text, sizeof here.text) == NULL ||
+	if (path[0] == '/' || getcwd(here.text, sizeof here.text) == nullptr ||
 	    !file_exists(here.text))
 		return mem_strdup(path);
 	return file_path(here.text, path);
@@ -445,12 +445,12 @@ file_list(const char *path, char ***names, size_t *count, struct rk_error *err)
 	size_t cap = 0;
 	DIR *dir;
 
-	*names = NULL;
+	*names = nullptr;
 	*count = 0;
 	dir = opendir(path);
-	if (dir == NULL)
+	if (dir == nullptr)
 		return fail(err, "list", path);
-	while ((errno = 0, (entry = readdir(dir)) != NULL) != 0) {
+	while ((errno = 0, (entry = readdir(dir)) != nullptr) != 0) {
 		if (strcmp(entry->d_name, ".") == 0 ||
 		    strcmp(entry->d_name, "..") == 0)
 			continue;
@@ -462,7 +462,7 @@ file_list(const char *path, char ***names, size_t *count, struct rk_error *err)
 	closedir(dir);
 	if (rc) {
 		file_list_free(*names, *count);
-		*names = NULL;
+		*names = nullptr;
 		*count = 0;
 		return rc;
 	}
@@ -542,7 +542,7 @@ file_space(const char *path, uint64_t *free_bytes, uint64_t *disk_bytes)
 void
 file_inodes(const char *path, uint64_t *free_count, uint64_t *count)
 {
-	struct statvfs s = {.f_files = 0};
+	struct statvfs s = {};
 
 	(void)statvfs(path, &s);
 	*free_count = s.f_favail;

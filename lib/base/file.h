@@ -12,7 +12,6 @@
 #ifndef BASE_FILE_H
 #define BASE_FILE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/uio.h>
@@ -30,29 +29,29 @@ enum file_mode {
 
 /* RK_ABSENT if the file does not exist, RK_FAILED after other errors. The
  * caller closes `*fd` with file_close(). */
-RK_CHECKED enum rk_code file_open(const char *path, enum file_mode mode,
-				  int *fd, struct rk_error *err);
+[[nodiscard]] enum rk_code file_open(const char *path, enum file_mode mode,
+				     int *fd, struct rk_error *err);
 void file_close(int fd);
 
 /* Read `len` bytes at `offset`; fewer only at the end of the file. After a
  * failure, errno says why. */
-RK_CHECKED enum rk_code file_read_at(int fd, void *data, size_t len,
-				     uint64_t offset, size_t *got,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code file_read_at(int fd, void *data, size_t len,
+					uint64_t offset, size_t *got,
+					struct rk_error *err);
 
 /* Like file_read_at(), but each 4 KiB page that the disk cannot read (EIO) is
  * returned as zeros. `*is_damaged` tells whether there was such a page. */
-RK_CHECKED enum rk_code file_read_lenient(int fd, void *data, size_t len,
-					  uint64_t offset, size_t *got,
-					  bool *is_damaged,
-					  struct rk_error *err);
+[[nodiscard]] enum rk_code file_read_lenient(int fd, void *data, size_t len,
+					     uint64_t offset, size_t *got,
+					     bool *is_damaged,
+					     struct rk_error *err);
 
 /* Write all parts. RK_REJECTED if the disk or the quota is full (ENOSPC,
  * EDQUOT), RK_FAILED after other errors. After a failure some of the data may
  * have been written. */
-RK_CHECKED enum rk_code file_write_at(int fd, const struct iovec *parts,
-				      int count, uint64_t offset,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code file_write_at(int fd, const struct iovec *parts,
+					 int count, uint64_t offset,
+					 struct rk_error *err);
 
 /* With direct I/O, addresses, offsets and lengths are multiples of this. */
 #define FILE_BLOCK_BYTES 4096U
@@ -65,12 +64,12 @@ bool file_set_direct(int fd, bool is_direct);
  * file grows to `to` bytes if it is shorter. `*done` is false if the file
  * system does not support this. RK_REJECTED if there is no space, RK_FAILED
  * after other errors. */
-RK_CHECKED enum rk_code file_allocate(int fd, uint64_t from, uint64_t to,
-				      bool *done, struct rk_error *err);
+[[nodiscard]] enum rk_code file_allocate(int fd, uint64_t from, uint64_t to,
+					 bool *done, struct rk_error *err);
 
 /* Like file_allocate(), but the size of the file does not change. */
-RK_CHECKED enum rk_code file_set_aside(int fd, uint64_t from, uint64_t to,
-				       bool *done, struct rk_error *err);
+[[nodiscard]] enum rk_code file_set_aside(int fd, uint64_t from, uint64_t to,
+					  bool *done, struct rk_error *err);
 
 /* btrfs is copy-on-write: an overwrite needs new blocks, which a full disk
  * lacks even if the file was preallocated. Disable that for new files in this
@@ -94,13 +93,14 @@ void file_drop(int fd);
 
 /* fdatasync, fsync. Never retry after a failure: the kernel may have dropped
  * the data that it could not write, and then reports success. */
-RK_CHECKED enum rk_code file_sync_data(int fd, struct rk_error *err);
-RK_CHECKED enum rk_code file_sync(int fd, struct rk_error *err);
-RK_CHECKED enum rk_code file_sync_dir(const char *path, struct rk_error *err);
+[[nodiscard]] enum rk_code file_sync_data(int fd, struct rk_error *err);
+[[nodiscard]] enum rk_code file_sync(int fd, struct rk_error *err);
+[[nodiscard]] enum rk_code file_sync_dir(const char *path,
+					 struct rk_error *err);
 
 /* fsync, then drop the file from the page cache, which may hold data that never
  * reached the disk. Later reads come from the disk. */
-RK_CHECKED enum rk_code file_sync_and_drop(int fd, struct rk_error *err);
+[[nodiscard]] enum rk_code file_sync_and_drop(int fd, struct rk_error *err);
 
 /* Whether the open file `fd` is known to be gone from `path`, which is below
  * the data directory `dir`: it was deleted, replaced, moved, or hidden by a
@@ -116,29 +116,30 @@ bool file_exists(const char *path);
  * result with mem_free(). */
 char *file_absolute_path(const char *path);
 
-RK_CHECKED enum rk_code file_size(int fd, uint64_t *size, struct rk_error *err);
-RK_CHECKED enum rk_code file_truncate(int fd, uint64_t size,
-				      struct rk_error *err);
-RK_CHECKED enum rk_code file_rename(const char *from, const char *to,
-				    struct rk_error *err);
-RK_CHECKED enum rk_code file_link(const char *from, const char *to,
-				  struct rk_error *err);
-RK_CHECKED enum rk_code file_unlink(const char *path, struct rk_error *err);
+[[nodiscard]] enum rk_code file_size(int fd, uint64_t *size,
+				     struct rk_error *err);
+[[nodiscard]] enum rk_code file_truncate(int fd, uint64_t size,
+					 struct rk_error *err);
+[[nodiscard]] enum rk_code file_rename(const char *from, const char *to,
+				       struct rk_error *err);
+[[nodiscard]] enum rk_code file_link(const char *from, const char *to,
+				     struct rk_error *err);
+[[nodiscard]] enum rk_code file_unlink(const char *path, struct rk_error *err);
 
 /* RK_OK also if the directory exists; `*made` is true if it is new. */
-RK_CHECKED enum rk_code file_make_dir(const char *path, bool *made,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code file_make_dir(const char *path, bool *made,
+					 struct rk_error *err);
 
 /* The names in a directory, sorted, without "." and "..". The caller frees them
  * with file_list_free(); after an error there are none. */
-RK_CHECKED enum rk_code file_list(const char *path, char ***names,
-				  size_t *count, struct rk_error *err);
+[[nodiscard]] enum rk_code file_list(const char *path, char ***names,
+				     size_t *count, struct rk_error *err);
 void file_list_free(char **names, size_t count);
 
 /* Lock the file. RK_REJECTED if it is locked through another descriptor, even
  * in this process; `*holder` is the pid of its owner, or 0 if not known. */
-RK_CHECKED enum rk_code file_lock(int fd, int64_t *holder,
-				  struct rk_error *err);
+[[nodiscard]] enum rk_code file_lock(int fd, int64_t *holder,
+				     struct rk_error *err);
 
 /* Release the lock and close `fd`, which may be -1. */
 void file_unlock(int fd);
@@ -175,38 +176,40 @@ bool file_name_parse(const char *name, const char *suffix, uint64_t *first,
 		     uint64_t *second);
 
 /* RK_OK if the file can be read, RK_ABSENT if it does not exist. */
-RK_CHECKED enum rk_code file_find(const char *path, struct rk_error *err);
+[[nodiscard]] enum rk_code file_find(const char *path, struct rk_error *err);
 
 /* file_unlink(), but RK_OK also if the file does not exist. */
-RK_CHECKED enum rk_code file_remove(const char *path, struct rk_error *err);
+[[nodiscard]] enum rk_code file_remove(const char *path, struct rk_error *err);
 
 /* Open the file for writing: create it, or truncate it if it exists. */
-RK_CHECKED enum rk_code file_open_empty(const char *path, int *fd,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code file_open_empty(const char *path, int *fd,
+					   struct rk_error *err);
 
 /* file_open() and file_size(). After a failure the file is not open. */
-RK_CHECKED enum rk_code file_open_sized(const char *path, enum file_mode mode,
-					int *fd, uint64_t *size,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code file_open_sized(const char *path,
+					   enum file_mode mode, int *fd,
+					   uint64_t *size,
+					   struct rk_error *err);
 
 /* file_write_at() for one part. */
-RK_CHECKED enum rk_code file_write(int fd, const void *data, size_t len,
-				   uint64_t offset, struct rk_error *err);
+[[nodiscard]] enum rk_code file_write(int fd, const void *data, size_t len,
+				      uint64_t offset, struct rk_error *err);
 
 /* Rename the file `from` in `dir` to `to`, and sync the directory. */
-RK_CHECKED enum rk_code file_publish(const char *dir, const char *from,
-				     const char *to, struct rk_error *err);
+[[nodiscard]] enum rk_code file_publish(const char *dir, const char *from,
+					const char *to, struct rk_error *err);
 
 /* Replace the file `name` in `dir` atomically: after a crash it has either the
  * old or the new content. A temporary file is written, synced and renamed, then
  * the directory is synced. */
-RK_CHECKED enum rk_code file_replace(const char *dir, const char *name,
-				     struct slice data, struct rk_error *err);
+[[nodiscard]] enum rk_code file_replace(const char *dir, const char *name,
+					struct slice data,
+					struct rk_error *err);
 
 /* Append the content of a file to `out`. RK_CORRUPT if it has more than `max`
  * bytes, or if the disk cannot read some of them. */
-RK_CHECKED enum rk_code file_read_whole(const char *path, size_t max,
-					struct bytes *out,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code file_read_whole(const char *path, size_t max,
+					   struct bytes *out,
+					   struct rk_error *err);
 
 #endif /* BASE_FILE_H */

@@ -27,7 +27,7 @@ file_name_parse(const char *name, const char *suffix, uint64_t *first,
 	const char *hyphen = strchr(name, '-');
 	const char *dot = strchr(name, '.');
 
-	return hyphen != NULL && dot != NULL && hyphen < dot &&
+	return hyphen != nullptr && dot != nullptr && hyphen < dot &&
 	       strcmp(dot, suffix) == 0 &&
 	       bytes_parse_u64(name, (size_t)(hyphen - name), LIMIT_NUMBER,
 			       first) &&

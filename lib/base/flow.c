@@ -206,7 +206,7 @@ flow_note(struct flow *f, const struct flow_sample *s)
 static bool
 take_sample(int fd, struct flow_sample *s)
 {
-	struct tcp_info info = {0};
+	struct tcp_info info = {};
 	socklen_t len = sizeof info;
 	uint64_t now_ms;
 	int queued = 0;
@@ -288,7 +288,7 @@ flow_moved_ms(struct flow *f, int fd)
 struct flow_packets
 flow_packets(int fd)
 {
-	struct tcp_info info = {.tcpi_unacked = 0};
+	struct tcp_info info = {};
 	socklen_t len = sizeof info;
 
 	if (fd >= 0)

@@ -15,7 +15,6 @@
 #ifndef BASE_FLOW_H
 #define BASE_FLOW_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

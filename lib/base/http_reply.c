@@ -104,7 +104,7 @@ http_reply_header(const struct http_reply *r, const char *name)
 		if (is_header(line, name, &value))
 			return (const char *)value.data;
 	}
-	return NULL;
+	return nullptr;
 }
 
 static enum http_stage
@@ -157,7 +157,7 @@ read_field(struct http_reply *r, struct slice line)
 		r->is_chunked = true;
 	}
 	if (is_header(line, "Connection", &value) &&
-	    strcasestr((const char *)r->fields.data + at, "close") != NULL)
+	    strcasestr((const char *)r->fields.data + at, "close") != nullptr)
 		r->closes = true;
 	return HTTP_FIELDS;
 }
@@ -195,9 +195,9 @@ read_chunk_size(struct http_reply *r, struct slice line)
 		digits++;
 	if (digits == 0 || digits > 16 ||
 	    (digits < trim_end(line).len &&
-	     strchr("; \t", text[digits]) == NULL))
+	     strchr("; \t", text[digits]) == nullptr))
 		return HTTP_BAD;
-	r->left = strtoull(text, NULL, 16);
+	r->left = strtoull(text, nullptr, 16);
 	return r->left > 0 ? HTTP_CHUNK : HTTP_TRAILER;
 }
 
@@ -208,7 +208,7 @@ read_line(struct http_reply *r, struct slice line)
 	const bool is_empty =
 		line.len == 1 || (line.len == 2 && line.data[0] == '\r');
 
-	if (memchr(line.data, '\0', line.len) != NULL ||
+	if (memchr(line.data, '\0', line.len) != nullptr ||
 	    r->fields.len + trim_end(line).len > HEAD_BYTES)
 		return HTTP_BAD;
 	if (r->stage == HTTP_STATUS)
@@ -265,7 +265,7 @@ http_reply_read(struct http_reply *r, struct slice *in, struct slice *piece)
 			return true;
 		}
 		end = memchr(in->data, '\n', in->len);
-		if (end == NULL) {
+		if (end == nullptr) {
 			if (!may_go_on(r, *in))
 				r->stage = HTTP_BAD;
 			break;

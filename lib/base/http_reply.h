@@ -60,7 +60,7 @@ bool http_reply_read(struct http_reply *r, struct slice *in,
 /* Count bytes of the body that the caller has dropped; at most r->left. */
 void http_reply_skip(struct http_reply *r, size_t len);
 
-/* The value of the first header with this name; NULL if there is none. */
+/* The value of the first header with this name; null if there is none. */
 const char *http_reply_header(const struct http_reply *r, const char *name);
 
 /* ---- single lines of a head, with or without their ends ---- */

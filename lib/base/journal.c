@@ -18,7 +18,7 @@ is_journal(int fd)
 	char own[48];
 	struct stat s;
 
-	if (stream == NULL || fstat(fd, &s) < 0)
+	if (stream == nullptr || fstat(fd, &s) < 0)
 		return false;
 	snprintf(own, sizeof own, "%ju:%ju", (uintmax_t)s.st_dev,
 		 (uintmax_t)s.st_ino);
@@ -39,6 +39,6 @@ journal_adds_name(int fd)
 {
 	const char *pid = getenv("SYSTEMD_EXEC_PID");
 
-	return pid != NULL && strtol(pid, NULL, 10) == getpid() &&
+	return pid != nullptr && strtol(pid, nullptr, 10) == getpid() &&
 	       is_journal(fd);
 }

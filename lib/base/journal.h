@@ -5,7 +5,6 @@
 #ifndef BASE_JOURNAL_H
 #define BASE_JOURNAL_H
 
-#include <stdbool.h>
 #include <syslog.h>
 
 /* What to write before each line of this priority, such as LOG_ERR: `<3>` if

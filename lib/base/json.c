@@ -73,10 +73,10 @@ parse(struct slice text, size_t max, size_t values, size_t flags, json_t **root,
 				 values);
 	value = json_loadb(data, text.len, JSON_REJECT_DUPLICATES | flags,
 			   &why);
-	if (value == NULL && memchr(data, '\n', text.len) == NULL)
+	if (value == nullptr && memchr(data, '\n', text.len) == nullptr)
 		return error_set(err, RK_USAGE, "JSON: column %d: %s",
 				 why.column, why.text);
-	if (value == NULL)
+	if (value == nullptr)
 		return error_set(err, RK_USAGE, "JSON: line %d, column %d: %s",
 				 why.line, why.column, why.text);
 	*root = value;
@@ -113,9 +113,9 @@ static bool
 has_old_line_end(struct slice text)
 {
 	const uint8_t *cr =
-		text.len > 0 ? memchr(text.data, '\r', text.len - 1) : NULL;
+		text.len > 0 ? memchr(text.data, '\r', text.len - 1) : nullptr;
 
-	return cr != NULL && cr[1] != '\n';
+	return cr != nullptr && cr[1] != '\n';
 }
 
 enum rk_code
@@ -140,7 +140,7 @@ json_read_few(struct slice text, size_t max, size_t values, json_t **root,
 	return err->code;
 }
 
-/* Get the field `name`; NULL, with `err` filled, if there is none. */
+/* Get the field `name`; null, with `err` filled, if there is none. */
 static json_t *
 get(const json_t *object, const char *name, struct rk_error *err)
 {
@@ -149,7 +149,7 @@ get(const json_t *object, const char *name, struct rk_error *err)
 	if (!json_is_object(object))
 		error_set(err, RK_USAGE, "field \"%s\": not in an object",
 			  name);
-	else if (value == NULL)
+	else if (value == nullptr)
 		error_set(err, RK_USAGE, "field \"%s\": missing", name);
 	return value;
 }
@@ -168,7 +168,7 @@ json_get_u64(const json_t *object, const char *name, uint64_t max, uint64_t *n,
 	json_int_t number;
 
 	assert(max <= LIMIT_NUMBER);
-	if (value == NULL)
+	if (value == nullptr)
 		return err->code;
 	number = json_is_integer(value) ? json_integer_value(value) : -1;
 	if (number < 0 || (uint64_t)number > max)
@@ -186,7 +186,7 @@ json_get_bool(const json_t *object, const char *name, bool *value,
 {
 	json_t *found = get(object, name, err);
 
-	if (found == NULL)
+	if (found == nullptr)
 		return err->code;
 	if (!json_is_boolean(found))
 		return refuse(name, "true or false", err);
@@ -200,7 +200,7 @@ json_get_data(const json_t *object, const char *name, struct slice *data,
 {
 	json_t *value = get(object, name, err);
 
-	if (value == NULL)
+	if (value == nullptr)
 		return err->code;
 	if (!json_is_string(value))
 		return refuse(name, "a string", err);
@@ -217,7 +217,7 @@ json_get_text(const json_t *object, const char *name, const char **text,
 
 	if (json_get_data(object, name, &data, err))
 		return err->code;
-	if (memchr(data.data, '\0', data.len) != NULL)
+	if (memchr(data.data, '\0', data.len) != nullptr)
 		return refuse(name, "a string", err);
 	*text = (const char *)data.data;
 	return RK_OK;
@@ -228,7 +228,7 @@ json_optional_text(const json_t *object, const char *name)
 {
 	const char *text = json_string_value(json_object_get(object, name));
 
-	return text != NULL ? text : "";
+	return text != nullptr ? text : "";
 }
 
 enum rk_code
@@ -249,7 +249,7 @@ json_get_array(const json_t *object, const char *name, json_t **array,
 {
 	json_t *value = get(object, name, err);
 
-	if (value == NULL)
+	if (value == nullptr)
 		return err->code;
 	if (!json_is_array(value))
 		return refuse(name, "an array", err);
@@ -263,7 +263,7 @@ json_get_object(const json_t *object, const char *name, json_t **value,
 {
 	json_t *found = get(object, name, err);
 
-	if (found == NULL)
+	if (found == nullptr)
 		return err->code;
 	if (!json_is_object(found))
 		return refuse(name, "an object", err);
@@ -285,7 +285,7 @@ json_text_n(const void *text, size_t len)
 	size_t at, step;
 	uint8_t *copy;
 
-	if (value != NULL)
+	if (value != nullptr)
 		return value;
 	copy = mem_dup(text, len);
 	for (at = 0; at < len; at += step != 0 ? step : 1) {
@@ -311,7 +311,7 @@ json_write_steal(struct bytes *out, json_t *root)
 	size_t flags = JSON_COMPACT | JSON_PRESERVE_ORDER | JSON_ENCODE_ANY;
 	int rc;
 
-	assert(root != NULL);
+	assert(root != nullptr);
 	rc = json_dump_callback(root, append_piece, out, flags);
 	assert(rc == 0);
 	json_decref(root);
@@ -320,14 +320,14 @@ json_write_steal(struct bytes *out, json_t *root)
 static void
 put_name(struct bytes *out, const char *name)
 {
-	size_t len = name != NULL ? strlen(name) : 0;
+	size_t len = name != nullptr ? strlen(name) : 0;
 	uint8_t *to;
 
 	assert(out->len > 0);
 	to = bytes_reserve(out, len + sizeof ",\"\":");
 	if (to[-1] != '{' && to[-1] != '[')
 		*to++ = ',';
-	if (name != NULL) {
+	if (name != nullptr) {
 		*to++ = '"';
 		to = mempcpy(to, name, len);
 		*to++ = '"';

@@ -15,21 +15,22 @@
 
 /* Parse a document of at most `max` bytes. The caller releases `*root` with
  * json_decref(). RK_USAGE names the position of an error. */
-RK_CHECKED enum rk_code json_read(struct slice text, size_t max, json_t **root,
-				  struct rk_error *err);
+[[nodiscard]] enum rk_code json_read(struct slice text, size_t max,
+				     json_t **root, struct rk_error *err);
 
 /* Like json_read(), but strings may hold NULs (see json_get_data()). */
-RK_CHECKED enum rk_code json_read_with_nul(struct slice text, size_t max,
-					   json_t **root, struct rk_error *err);
+[[nodiscard]] enum rk_code json_read_with_nul(struct slice text, size_t max,
+					      json_t **root,
+					      struct rk_error *err);
 
 /* Like json_read(), for JSON from users' programs. It may have at most `values`
  * values, because the parser needs seconds for millions of them. A byte order
  * mark is skipped, and strings may hold NULs (see json_get_data()). Numbers may
  * have any size: all are read as real numbers, so json_get_u64() does not
  * accept them. */
-RK_CHECKED enum rk_code json_read_few(struct slice text, size_t max,
-				      size_t values, json_t **root,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code json_read_few(struct slice text, size_t max,
+					 size_t values, json_t **root,
+					 struct rk_error *err);
 
 /* Whether the text is JSON by RFC 8259 alone, with a depth of at most
  * LIMIT_VALUE_DEPTH. It takes linear time, and allocates nothing. */
@@ -38,29 +39,33 @@ bool json_is_valid(struct slice text);
 /* Get a field of an object. RK_USAGE names the field if it is missing, has
  * another type, or is out of range. Strings belong to `object` and hold no
  * NUL. */
-RK_CHECKED enum rk_code json_get_u64(const json_t *object, const char *name,
-				     uint64_t max, uint64_t *n,
-				     struct rk_error *err);
-RK_CHECKED enum rk_code json_get_bool(const json_t *object, const char *name,
-				      bool *value, struct rk_error *err);
-RK_CHECKED enum rk_code json_get_text(const json_t *object, const char *name,
-				      const char **text, struct rk_error *err);
+[[nodiscard]] enum rk_code json_get_u64(const json_t *object, const char *name,
+					uint64_t max, uint64_t *n,
+					struct rk_error *err);
+[[nodiscard]] enum rk_code json_get_bool(const json_t *object, const char *name,
+					 bool *value, struct rk_error *err);
+[[nodiscard]] enum rk_code json_get_text(const json_t *object, const char *name,
+					 const char **text,
+					 struct rk_error *err);
 /* Copy a string, truncated to the size of `to`. */
-RK_CHECKED enum rk_code json_get_copy(const json_t *object, const char *name,
-				      char *to, size_t size,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code json_get_copy(const json_t *object, const char *name,
+					 char *to, size_t size,
+					 struct rk_error *err);
 /* Get a string that may hold NULs. */
-RK_CHECKED enum rk_code json_get_data(const json_t *object, const char *name,
-				      struct slice *data, struct rk_error *err);
-RK_CHECKED enum rk_code json_get_array(const json_t *object, const char *name,
-				       json_t **array, struct rk_error *err);
-RK_CHECKED enum rk_code json_get_object(const json_t *object, const char *name,
-					json_t **value, struct rk_error *err);
+[[nodiscard]] enum rk_code json_get_data(const json_t *object, const char *name,
+					 struct slice *data,
+					 struct rk_error *err);
+[[nodiscard]] enum rk_code json_get_array(const json_t *object,
+					  const char *name, json_t **array,
+					  struct rk_error *err);
+[[nodiscard]] enum rk_code json_get_object(const json_t *object,
+					   const char *name, json_t **value,
+					   struct rk_error *err);
 
 /* A string field; "" if it is missing or has another type. */
 const char *json_optional_text(const json_t *object, const char *name);
 
-/* A string of any text; never NULL. Each byte that is not UTF-8 becomes `?`.
+/* A string of any text; never null. Each byte that is not UTF-8 becomes `?`.
  * jansson's own functions, and "s" in json_pack(), fail on such a byte. */
 json_t *json_text(const char *text);
 json_t *json_text_n(const void *text, size_t len);
@@ -70,7 +75,7 @@ json_t *json_text_n(const void *text, size_t len);
 void json_write_steal(struct bytes *out, json_t *root);
 
 /* Write JSON without jansson, which is much faster. Each function appends a
- * field to the object that is open at the end of `out`, or, if `name` is NULL,
+ * field to the object that is open at the end of `out`, or, if `name` is null,
  * an item to the array. It writes the comma before it if one is needed. Names
  * and words must not need escaping. */
 void json_put_u64(struct bytes *out, const char *name, uint64_t n);

@@ -10,8 +10,8 @@
 #include "base/error.h"
 
 /* The Makefile takes the file names from the linker. */
-_Static_assert(sizeof RK_CURL_FILE > 1 && sizeof RK_GNUTLS_FILE > 1,
-	       "the build needs readelf, and a shared libcurl and GnuTLS");
+static_assert(sizeof RK_CURL_FILE > 1 && sizeof RK_GNUTLS_FILE > 1,
+	      "the build needs readelf, and a shared libcurl and GnuTLS");
 static const struct {
 	const char *file;
 	const char *newest; /* A function that too old versions lack. */
@@ -39,9 +39,9 @@ keep_at_exit(void *handle)
 	int (*const init_gnutls)(void) = __extension__(int (*)(void))
 		dlsym(handle, "gnutls_global_init");
 
-	if (init_openssl != NULL)
-		init_openssl(no_atexit, NULL);
-	if (init_gnutls != NULL)
+	if (init_openssl != nullptr)
+		init_openssl(no_atexit, nullptr);
+	if (init_gnutls != nullptr)
 		init_gnutls();
 }
 
@@ -51,11 +51,11 @@ lazy_load(enum lazy_library library, struct rk_error *err)
 	const char *file = libraries[library].file;
 	void *handle;
 
-	if (handles[library] != NULL)
+	if (handles[library] != nullptr)
 		return RK_OK;
 	handle = dlopen(file, RTLD_LAZY);
-	if (handle == NULL ||
-	    dlsym(handle, libraries[library].newest) == NULL) {
+	if (handle == nullptr ||
+	    dlsym(handle, libraries[library].newest) == nullptr) {
 		error_set(err, RK_FAILED, "cannot load %s", dlerror());
 		return error_hint(err, "install the package that has %s", file);
 	}
@@ -74,7 +74,7 @@ lazy_find(enum lazy_library library, const char *name)
 	if (lazy_load(library, &err) == RK_OK) {
 		address = dlsym(handles[library], name);
 		errno = saved;
-		if (address != NULL)
+		if (address != nullptr)
 			return address;
 		error_set(&err, RK_FAILED, "cannot load %s", dlerror());
 	}

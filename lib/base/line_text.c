@@ -189,7 +189,7 @@ escape_one(const uint8_t **p, const uint8_t *end, uint8_t **to)
 }
 
 /* Escape the data up to `stop`, or to the end of the character that includes
- * `stop`. Returns the end of the bytes written to `to`; NULL if the data is not
+ * `stop`. Returns the end of the bytes written to `to`; null if the data is not
  * text. */
 static uint8_t *
 escape_block(const uint8_t **from, const uint8_t *stop, const uint8_t *end,
@@ -212,7 +212,7 @@ escape_block(const uint8_t **from, const uint8_t *stop, const uint8_t *end,
 		/* Characters that are not plain often follow one another. */
 		do {
 			if (!escape_one(&p, end, &to))
-				return NULL;
+				return nullptr;
 		} while (p < stop && !is_plain(*p));
 	}
 	*from = p;
@@ -230,7 +230,7 @@ line_text_escape(struct bytes *out, const void *data, size_t len)
 	uint8_t *to;
 
 	if (len == 0)
-		return true; /* `data` may be NULL. */
+		return true; /* `data` may be null. */
 	end = p + len;
 	while (p < end) {
 		stop = end - p < BLOCK ? end : p + BLOCK;
@@ -243,7 +243,7 @@ line_text_escape(struct bytes *out, const void *data, size_t len)
 				   LINE_TEXT_ESCAPED_MAX * (size_t)(stop - p) +
 					   2 * STRIDE);
 		to = escape_block(&p, stop, end, to);
-		if (to == NULL) {
+		if (to == nullptr) {
 			out->len = len_before;
 			return false;
 		}
@@ -310,11 +310,11 @@ line_text_end(const uint8_t *p, const uint8_t *end)
 				return p;
 			step = special_length(p, end);
 			if (step == 0)
-				return NULL;
+				return nullptr;
 			p += step;
 		} while (p < end && !is_plain(*p));
 	}
-	return NULL;
+	return nullptr;
 }
 
 void
@@ -328,10 +328,10 @@ line_text_unescape(struct bytes *out, struct slice text)
 
 	while (p < end) {
 		backslash = memchr(p, '\\', (size_t)(end - p));
-		run = (size_t)((backslash == NULL ? end : backslash) - p);
+		run = (size_t)((backslash == nullptr ? end : backslash) - p);
 		bytes_append(out, p, run);
 		p += run;
-		if (backslash == NULL)
+		if (backslash == nullptr)
 			break;
 		c = byte_of[p[1]];
 		p += 2;

@@ -19,7 +19,7 @@ bool line_text_copy(uint8_t *to, const void *data, size_t len);
  * is not text. */
 bool line_text_escape(struct bytes *out, const void *data, size_t len);
 
-/* Find the closing quote of escaped text that starts at `p`. NULL if there is
+/* Find the closing quote of escaped text that starts at `p`. Null if there is
  * none before `end`, or the text is not in its canonical form. */
 const uint8_t *line_text_end(const uint8_t *p, const uint8_t *end);
 

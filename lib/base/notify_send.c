@@ -26,7 +26,7 @@ notify_send(const char *format, ...)
 	int fd;
 
 	/* A path, or, with an @, a name in the abstract namespace. */
-	if (path == NULL || (path[0] != '/' && path[0] != '@') ||
+	if (path == nullptr || (path[0] != '/' && path[0] != '@') ||
 	    strlen(path) >= sizeof to.sun_path)
 		return true;
 	memcpy(to.sun_path, path, strlen(path));

@@ -5,8 +5,6 @@
 #ifndef BASE_NOTIFY_SEND_H
 #define BASE_NOTIFY_SEND_H
 
-#include <stdbool.h>
-
 /* Send assignments such as "READY=1", one on each line, to $NOTIFY_SOCKET, if
  * that is set. May be called on any thread, and never blocks. False: it was not
  * sent, but may be later, for example because the socket is full. */

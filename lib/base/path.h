@@ -6,7 +6,6 @@
 #define BASE_PATH_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 /* A longer path is truncated, but is still too long for the kernel
  * (ENAMETOOLONG), so it never names another file. */

@@ -51,7 +51,7 @@ poller_change(int poller, int fd, unsigned what, uint64_t tag)
 void
 poller_remove(int poller, int fd)
 {
-	(void)epoll_ctl(poller, EPOLL_CTL_DEL, fd, NULL);
+	(void)epoll_ctl(poller, EPOLL_CTL_DEL, fd, nullptr);
 }
 
 static int
@@ -65,7 +65,7 @@ wait_for(int poller, struct epoll_event *ready, int most, uint64_t us)
 	if (us > 0) {
 		/* musl has no wrapper for it. */
 		count = (int)syscall(SYS_epoll_pwait2, poller, ready, most,
-				     timeout, NULL, 0);
+				     timeout, nullptr, 0);
 		if (count >= 0 || errno == EINTR)
 			return count;
 	}

@@ -13,7 +13,6 @@
 #ifndef BASE_POLLER_H
 #define BASE_POLLER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define POLLER_IN   0x01U /* Readable. */

@@ -52,7 +52,7 @@ static const struct kind {
 	uint64_t default_factor; /* The factor of a number without a unit. */
 	const char *name;
 } kinds[] = {
-	[RK_COUNT] = {NULL, 0, 1, "number such as 100000"},
+	[RK_COUNT] = {nullptr, 0, 1, "number such as 100000"},
 	[RK_DURATION] = {durations, LEN(durations), 1000,
 			 "duration such as 500ms, 1.5s or 1h30m"},
 	[RK_SIZE] = {sizes, LEN(sizes), 1,
@@ -75,19 +75,19 @@ add_digit(uint64_t *n, char digit)
 }
 
 /* Read digits, with or without commas between thousands, and a fraction.
- * Returns the end of the number; NULL if there is none. */
+ * Returns the end of the number; null if there is none. */
 static const char *
 read_number(const char *p, struct number *n)
 {
 	size_t digits = strspn(p, DIGITS), i;
 
-	*n = (struct number){.whole = 0};
+	*n = (struct number){};
 	if (digits == 0 && (*p != '.' || strspn(p + 1, DIGITS) == 0))
-		return NULL;
+		return nullptr;
 	for (;;) {
 		for (i = 0; i < digits; i++) {
 			if (!add_digit(&n->whole, *p++))
-				return NULL;
+				return nullptr;
 		}
 		if (*p != ',')
 			break;
@@ -96,7 +96,7 @@ read_number(const char *p, struct number *n)
 		 * each. */
 		if ((n->commas++ == 0 && digits > 3) ||
 		    (digits = strspn(p, DIGITS)) != 3)
-			return NULL;
+			return nullptr;
 	}
 	if (*p != '.')
 		return p;
@@ -110,7 +110,7 @@ read_number(const char *p, struct number *n)
 	return p + digits;
 }
 
-/* Find the unit named by the `len` bytes at `text`; or NULL. */
+/* Find the unit named by the `len` bytes at `text`; or null. */
 static const struct unit *
 find_unit(const struct kind *kind, const char *text, size_t len)
 {
@@ -126,7 +126,7 @@ find_unit(const struct kind *kind, const char *text, size_t len)
 				return &kind->units[i];
 		}
 	}
-	return NULL;
+	return nullptr;
 }
 
 static enum rk_code
@@ -134,7 +134,7 @@ refuse(const struct kind *kind, const char *text, struct rk_error *err)
 {
 	return error_set(err, RK_USAGE, "'%.64s' is not a %s%s", text,
 			 kind->name,
-			 kind->units != NULL && strchr(text, ',') != NULL
+			 kind->units != nullptr && strchr(text, ',') != nullptr
 				 ? "; use a point for a fraction"
 				 : "");
 }
@@ -165,15 +165,15 @@ read_part(const struct kind *kind, const char *text, const char *p,
 	size_t len;
 
 	p = read_number(p, &number);
-	if (p == NULL) {
+	if (p == nullptr) {
 		refuse(kind, text, err);
-		return NULL;
+		return nullptr;
 	}
 	p += strspn(p, BLANKS);
 	len = strcspn(p, BLANKS DIGITS ".,");
 	if (len != 0) {
 		*unit = find_unit(kind, p, len);
-		factor = *unit != NULL ? (*unit)->factor : 0;
+		factor = *unit != nullptr ? (*unit)->factor : 0;
 	}
 	if (len == 1 && *p == 'M' && kind->units == durations)
 		error_set(err, RK_USAGE,
@@ -190,14 +190,14 @@ read_part(const struct kind *kind, const char *text, const char *p,
 		refuse(kind, text, err);
 	else
 		return p + len + strspn(p + len, BLANKS);
-	return NULL;
+	return nullptr;
 }
 
 enum rk_code
 rk_quantity_read(enum rk_quantity what, const char *text, uint64_t *n,
 		 struct rk_error *err)
 {
-	const struct unit *unit = NULL, *last;
+	const struct unit *unit = nullptr, *last;
 	const struct kind *kind;
 	const char *p = text + strspn(text, BLANKS);
 	uint64_t sum = 0;
@@ -208,13 +208,13 @@ rk_quantity_read(enum rk_quantity what, const char *text, uint64_t *n,
 	kind = &kinds[what];
 	do {
 		last = unit;
-		unit = NULL;
+		unit = nullptr;
 		p = read_part(kind, text, p, &unit, &sum, err);
-		if (p == NULL)
+		if (p == nullptr)
 			return RK_USAGE;
 		/* 1h30m is accepted, but not 1h30, 30m1h or 1M512K. */
-		if ((last != NULL && (unit == NULL || unit <= last)) ||
-		    (*p != '\0' && (unit == NULL || what != RK_DURATION)))
+		if ((last != nullptr && (unit == nullptr || unit <= last)) ||
+		    (*p != '\0' && (unit == nullptr || what != RK_DURATION)))
 			return refuse(kind, text, err);
 	} while (*p != '\0');
 	*n = sum;

@@ -13,7 +13,7 @@ rk_shell_word(const char *text, char *word, size_t size)
 				    "ABCDEFGHIJKLMNOPQRSTUVWXYZ%+,-./:=@_";
 	const bool is_plain =
 		text[0] != '\0' && text[strspn(text, plain)] == '\0';
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 	const char *too_long = size >= sizeof "..." ? "..." : "";
 
 	if (size == 0)

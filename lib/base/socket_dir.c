@@ -36,7 +36,7 @@ socket_dir_default(void)
 {
 	const char *dir = secure_getenv("RAFT_SOCKET_DIR");
 
-	return dir != NULL ? dir : SOCKET_DIR_DEFAULT;
+	return dir != nullptr ? dir : SOCKET_DIR_DEFAULT;
 }
 
 /* ---- who can have made its files ---- */
@@ -66,7 +66,7 @@ is_protected(const char *real)
 		return false;
 	is_chosen = is_ours(&st);
 	snprintf(path, sizeof path, "%s", real);
-	while ((slash = strrchr(path, '/')) != NULL) {
+	while ((slash = strrchr(path, '/')) != nullptr) {
 		*slash = '\0';
 		if (lstat(slash == path ? "/" : path, &st) < 0 || !is_ours(&st))
 			return false;
@@ -83,9 +83,9 @@ is_protected(const char *real)
 static enum rk_code
 resolve(const char *dir, char real[PATH_MAX], struct rk_error *err)
 {
-	if (realpath(dir, real) == NULL)
+	if (realpath(dir, real) == nullptr)
 		return error_set(err, RK_USAGE, "%s: %s", dir, strerror(errno));
-	if (strchr(real, ',') != NULL)
+	if (strchr(real, ',') != nullptr)
 		return error_set(err, RK_USAGE,
 				 "%s: the path of a socket cannot have a comma",
 				 real);
@@ -112,7 +112,7 @@ link_path(const char *dir, rk_id id, char path[PATH_MAX])
 	snprintf(path, PATH_MAX, "%.4000s/%" PRIu64 LINK_SUFFIX, dir, id);
 }
 
-/* Read the link of e->id. Returns its data directory, which is in `text`; NULL:
+/* Read the link of e->id. Returns its data directory, which is in `text`; null:
  * there is no such link. */
 static const char *
 read_link(const char *dir, struct entry *e, char text[PATH_MAX])
@@ -124,13 +124,13 @@ read_link(const char *dir, struct entry *e, char text[PATH_MAX])
 	link_path(dir, e->id, path);
 	len = readlink(path, text, PATH_MAX - 1);
 	if (len < 0)
-		return NULL;
+		return nullptr;
 	text[len] = '\0';
 	cluster = strsep(&rest, ",");
 	url = strsep(&rest, ",");
-	if (rest == NULL || strlen(cluster) >= sizeof e->cluster ||
+	if (rest == nullptr || strlen(cluster) >= sizeof e->cluster ||
 	    strlen(url) >= sizeof e->url)
-		return NULL;
+		return nullptr;
 	memcpy(e->cluster, cluster, strlen(cluster) + 1);
 	memcpy(e->url, url, strlen(url) + 1);
 	return rest;
@@ -153,14 +153,14 @@ read_links(const char *dir, struct entry entries[ENTRIES_MAX])
 	char text[PATH_MAX];
 	size_t count = 0, len;
 
-	if (d == NULL)
+	if (d == nullptr)
 		return 0;
-	while (count < ENTRIES_MAX && (file = readdir(d)) != NULL) {
+	while (count < ENTRIES_MAX && (file = readdir(d)) != nullptr) {
 		len = strcspn(file->d_name, ".");
 		if (strcmp(file->d_name + len, LINK_SUFFIX) == 0 &&
 		    bytes_parse_u64(file->d_name, len, LIMIT_NUMBER,
 				    &entries[count].id) &&
-		    read_link(dir, &entries[count], text) != NULL)
+		    read_link(dir, &entries[count], text) != nullptr)
 			count++;
 	}
 	closedir(d);
@@ -191,7 +191,7 @@ is_same_dir(const char *real, const char *dir)
 {
 	char other[PATH_MAX];
 
-	return realpath(dir, other) != NULL && strcmp(real, other) == 0;
+	return realpath(dir, other) != nullptr && strcmp(real, other) == 0;
 }
 
 /* Whether a member of another cluster is in the way. One that is down keeps its
@@ -202,12 +202,12 @@ is_rival(const char *dir, struct entry *e, const struct socket_owner *owner)
 	char text[PATH_MAX];
 	const char *data_dir = read_link(dir, e, text);
 
-	if (data_dir == NULL || strcmp(e->cluster, owner->cluster) == 0)
+	if (data_dir == nullptr || strcmp(e->cluster, owner->cluster) == 0)
 		return false;
 	if (e->id != owner->id)
 		return is_listening(dir, e->id);
 	return !is_same_dir(data_dir, owner->data_dir) &&
-	       (stat(data_dir, &(struct stat){0}) == 0 || errno != ENOENT);
+	       (stat(data_dir, &(struct stat){}) == 0 || errno != ENOENT);
 }
 
 enum rk_code
@@ -241,10 +241,10 @@ socket_dir_publish(const char *dir, const struct socket_owner *owner,
 		   struct rk_error *err)
 {
 	char path[PATH_MAX], real[PATH_MAX];
-	struct bytes text = {0}, fresh = {0};
+	struct bytes text = {}, fresh = {};
 	enum rk_code rc = RK_OK;
 
-	if (realpath(owner->data_dir, real) == NULL)
+	if (realpath(owner->data_dir, real) == nullptr)
 		return error_set(err, RK_FAILED, "%s: %s", owner->data_dir,
 				 strerror(errno));
 	link_path(dir, owner->id, path);
@@ -266,9 +266,10 @@ socket_dir_withdraw(const char *dir, const struct socket_owner *owner)
 {
 	char text[PATH_MAX], path[PATH_MAX];
 	struct entry e = {.id = owner->id};
-	const char *data_dir = dir[0] != '\0' ? read_link(dir, &e, text) : NULL;
+	const char *data_dir =
+		dir[0] != '\0' ? read_link(dir, &e, text) : nullptr;
 
-	if (data_dir == NULL || !is_same_dir(data_dir, owner->data_dir))
+	if (data_dir == nullptr || !is_same_dir(data_dir, owner->data_dir))
 		return;
 	link_path(dir, owner->id, path);
 	unlink(path);
@@ -292,20 +293,20 @@ socket_dir_cluster_at(const char *dir, const char *url,
 	return false;
 }
 
-/* The cluster of all entries, or of all that listen; NULL if there are none, or
+/* The cluster of all entries, or of all that listen; null if there are none, or
  * several. */
 static const char *
 only_cluster(const char *dir, const struct entry *entries, size_t count,
 	     bool must_listen)
 {
-	const char *cluster = NULL;
+	const char *cluster = nullptr;
 	const struct entry *e;
 
 	for (e = entries; e < entries + count; e++) {
 		if (must_listen && !is_listening(dir, e->id))
 			continue;
-		if (cluster != NULL && strcmp(cluster, e->cluster) != 0)
-			return NULL;
+		if (cluster != nullptr && strcmp(cluster, e->cluster) != 0)
+			return nullptr;
 		cluster = e->cluster;
 	}
 	return cluster;
@@ -326,11 +327,11 @@ socket_dir_find(const char *dir, const char *cluster, struct bytes *endpoints,
 		return error_hint(err, "correct that, or name a member with -e "
 				       "or RAFT_ENDPOINTS");
 	}
-	if (cluster == NULL)
+	if (cluster == nullptr)
 		cluster = only_cluster(real, entries, count, false);
-	if (cluster == NULL)
+	if (cluster == nullptr)
 		cluster = only_cluster(real, entries, count, true);
-	if (cluster == NULL) {
+	if (cluster == nullptr) {
 		error_set(err, RK_USAGE, "%s has sockets of several clusters",
 			  real);
 		return error_hint(err, "choose one with RAFT_CLUSTER, or with "
@@ -352,7 +353,7 @@ replaces(const char *dir, const struct entry *e, rk_id old_id)
 	struct entry old = {.id = old_id};
 	char text[PATH_MAX];
 
-	return read_link(dir, &old, text) == NULL ||
+	return read_link(dir, &old, text) == nullptr ||
 	       strcasecmp(old.url, e->url) == 0;
 }
 
@@ -367,7 +368,7 @@ socket_dir_follow(char path[SOCKET_DIR_BYTES])
 	rk_id id;
 
 	memcpy(copy, path, sizeof copy);
-	if (slash == NULL ||
+	if (slash == nullptr ||
 	    !bytes_parse_u64(slash + 1, strcspn(slash + 1, "."), LIMIT_NUMBER,
 			     &id) ||
 	    resolve(dirname(copy), real, &ignored))

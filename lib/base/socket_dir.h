@@ -28,15 +28,15 @@ struct socket_owner {
 
 /* Write the path of this member's socket. Fails if others could replace files
  * in `dir`, or if another cluster uses it. */
-RK_CHECKED enum rk_code socket_dir_claim(const char *dir,
-					 const struct socket_owner *owner,
-					 char path[SOCKET_DIR_BYTES],
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code socket_dir_claim(const char *dir,
+					    const struct socket_owner *owner,
+					    char path[SOCKET_DIR_BYTES],
+					    struct rk_error *err);
 
 /* Let programs find the socket, which the member has opened. */
-RK_CHECKED enum rk_code socket_dir_publish(const char *dir,
-					   const struct socket_owner *owner,
-					   struct rk_error *err);
+[[nodiscard]] enum rk_code socket_dir_publish(const char *dir,
+					      const struct socket_owner *owner,
+					      struct rk_error *err);
 
 /* Remove the link, if it is this member's. */
 void socket_dir_withdraw(const char *dir, const struct socket_owner *owner);
@@ -46,12 +46,12 @@ void socket_dir_withdraw(const char *dir, const struct socket_owner *owner);
 bool socket_dir_cluster_at(const char *dir, const char *url,
 			   char cluster[LIMIT_SESSION_ID + 1]);
 
-/* Append the sockets of `cluster`, or of the only cluster if that is NULL, as a
+/* Append the sockets of `cluster`, or of the only cluster if that is null, as a
  * list of endpoints without a NUL. RK_USAGE: there are some, but others could
  * have planted them, or they belong to several clusters. */
-RK_CHECKED enum rk_code socket_dir_find(const char *dir, const char *cluster,
-					struct bytes *endpoints,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code socket_dir_find(const char *dir, const char *cluster,
+					   struct bytes *endpoints,
+					   struct rk_error *err);
 
 /* If another member has replaced the one with the socket `path`, write the new
  * member's socket there. After a restore, it belongs to another cluster. */

@@ -7,7 +7,7 @@
 bool
 text_file_decode(struct bytes *text)
 {
-	struct bytes utf8 = {.data = NULL};
+	struct bytes utf8 = {};
 	const uint8_t *p = text->data;
 	size_t mark = 0;
 	bool ok;

@@ -44,7 +44,7 @@ thread_start(pthread_t *thread, void *(*run)(void *), void *arg,
 	sigdelset(&all, SIGILL);
 	pthread_sigmask(SIG_SETMASK, &all, &old);
 	rc = create(thread, run, arg);
-	pthread_sigmask(SIG_SETMASK, &old, NULL);
+	pthread_sigmask(SIG_SETMASK, &old, nullptr);
 	if (rc == 0)
 		return RK_OK;
 	*err = (struct rk_error){.code = RK_FAILED};

@@ -12,7 +12,7 @@
 /* Start `run` with all signals blocked but those of a crash, so that they reach
  * only the threads of the application. Its stack has at least 1 MiB. The caller
  * joins the thread. */
-RK_CHECKED enum rk_code thread_start(pthread_t *thread, void *(*run)(void *),
-				     void *arg, struct rk_error *err);
+[[nodiscard]] enum rk_code thread_start(pthread_t *thread, void *(*run)(void *),
+					void *arg, struct rk_error *err);
 
 #endif /* BASE_THREAD_H */

@@ -6,7 +6,6 @@
 #ifndef BASE_TIMESTAMP_H
 #define BASE_TIMESTAMP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -16,7 +16,7 @@ static const char *const code_name[] = {
 	[RK_DENIED] = "denied",
 	[RK_CORRUPT] = "corrupt",
 };
-_Static_assert(LEN(code_name) == RK_CORRUPT + 1, "name every code");
+static_assert(LEN(code_name) == RK_CORRUPT + 1, "name every code");
 
 static const char *const entry_type_name[] = {
 	[RK_ENTRY_DATA] = "data",
@@ -25,7 +25,7 @@ static const char *const entry_type_name[] = {
 	[RK_ENTRY_GONE] = "gone",
 	[RK_ENTRY_DELETE] = "delete",
 };
-_Static_assert(LEN(entry_type_name) == RK_ENTRY_DELETE + 1, "name every type");
+static_assert(LEN(entry_type_name) == RK_ENTRY_DELETE + 1, "name every type");
 
 int
 rk_version_number(void)

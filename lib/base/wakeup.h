@@ -15,7 +15,7 @@ struct wakeup {
 };
 
 /* The flag starts cleared. After a failure, wakeup_close() does nothing. */
-RK_CHECKED enum rk_code wakeup_open(struct wakeup *w, struct rk_error *err);
+[[nodiscard]] enum rk_code wakeup_open(struct wakeup *w, struct rk_error *err);
 void wakeup_close(struct wakeup *w);
 
 /* Never blocks, and makes a system call only if the flag changes. */

@@ -45,7 +45,7 @@ enum rk_code
 admin_call_send(struct client *c, struct admin_call *d, struct rk_error *err)
 {
 	static const char *const headers[] = {"Content-Type: application/json",
-					      NULL};
+					      nullptr};
 	const size_t most = d->has_lists ? LISTS_BYTES : LIMIT_JSON_BYTES;
 	struct client_request request = {.method = d->method,
 					 .headers = headers,
@@ -55,7 +55,7 @@ admin_call_send(struct client *c, struct admin_call *d, struct rk_error *err)
 					 .changes = !d->dry_run,
 					 .given_only = d->given_only,
 					 .is_fenced = d->is_fenced};
-	struct bytes text = {.data = NULL}, url = {.data = NULL};
+	struct bytes text = {}, url = {};
 	enum rk_code rc;
 
 	if (d->deadline.end_ms == 0)
@@ -67,7 +67,7 @@ admin_call_send(struct client *c, struct admin_call *d, struct rk_error *err)
 			     d->incarnation);
 	bytes_append_char(&url, '\0');
 	request.path = (const char *)url.data;
-	if (d->body != NULL) {
+	if (d->body != nullptr) {
 		json_write_steal(&text, json_incref(d->body));
 		request.body = (struct slice){text.data, text.len};
 	}
@@ -137,7 +137,7 @@ admin_call_change(struct client *c, struct admin_call *d, admin_judge *judge,
 		  struct rk_error *err)
 {
 	for (;;) {
-		json_auto_t *plan = NULL;
+		json_auto_t *plan = nullptr;
 		enum rk_code rc = admin_call_plan(c, d, &plan, err);
 		const rk_id leader = c->reply.leader;
 		enum admin_outcome outcome = ADMIN_UNKNOWN;

@@ -19,7 +19,7 @@ struct admin_call {
 	const char *method;
 	const char *path;
 	char incarnation[MEMBER_INCARNATION]; /* "": not sent. */
-	json_t *body;                         /* Borrowed; may be NULL. */
+	json_t *body;                         /* Borrowed; may be null. */
 	bool dry_run;
 	/* No copy of it can change anything once it has succeeded, whatever
 	 * happens in between. So it may be repeated. */
@@ -34,13 +34,14 @@ struct admin_call {
 };
 
 /* Send the request. On success the reply is in c->reply.json. */
-RK_CHECKED enum rk_code admin_call_send(struct client *c, struct admin_call *d,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code
+admin_call_send(struct client *c, struct admin_call *d, struct rk_error *err);
 
 /* Send the request as a dry run. On success the reply is in c->reply.json, and
  * in `*plan`, which the caller releases. */
-RK_CHECKED enum rk_code admin_call_plan(struct client *c, struct admin_call *d,
-					json_t **plan, struct rk_error *err);
+[[nodiscard]] enum rk_code admin_call_plan(struct client *c,
+					   struct admin_call *d, json_t **plan,
+					   struct rk_error *err);
 
 enum admin_outcome {
 	ADMIN_UNKNOWN,
@@ -57,10 +58,10 @@ typedef enum admin_outcome admin_judge(json_t *plan, const json_t *now,
 /* Plan a change that is not fenced, and send it. If its outcome is unknown,
  * repeat the dry run for a while, until `judge` can tell. Only a change that
  * was dropped is sent again. On success the report is in c->reply.json. */
-RK_CHECKED enum rk_code admin_call_change(struct client *c,
-					  struct admin_call *d,
-					  admin_judge *judge,
-					  struct rk_error *err);
+[[nodiscard]] enum rk_code admin_call_change(struct client *c,
+					     struct admin_call *d,
+					     admin_judge *judge,
+					     struct rk_error *err);
 
 /* Replace c->reply.json with `plan`, but keep the field `index`. */
 void admin_call_report_plan(struct client *c, json_t *plan);

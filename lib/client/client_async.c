@@ -55,8 +55,8 @@ struct rk_queue {
 static void
 list_push(struct list *l, struct queued *e)
 {
-	e->next = NULL;
-	*(l->head != NULL ? &l->tail->next : &l->head) = e;
+	e->next = nullptr;
+	*(l->head != nullptr ? &l->tail->next : &l->head) = e;
 	l->tail = e;
 	l->count++;
 }
@@ -66,7 +66,7 @@ list_pop(struct list *l)
 {
 	struct queued *e = l->head;
 
-	if (e != NULL) {
+	if (e != nullptr) {
 		l->head = e->next;
 		l->count--;
 	}
@@ -78,7 +78,7 @@ list_pop(struct list *l)
 static size_t
 text_size(const char *text)
 {
-	return text != NULL ? strlen(text) + 1 : 0;
+	return text != nullptr ? strlen(text) + 1 : 0;
 }
 
 static size_t
@@ -94,7 +94,7 @@ release(struct rk_queue *q, struct queued *e, struct rk_queue_result *result)
 {
 	*result = (struct rk_queue_result){
 		.tag = e->tag, .index = e->index, .there = e->there};
-	if (e->error != NULL)
+	if (e->error != nullptr)
 		result->error = *e->error;
 	q->held--;
 	q->held_bytes -= bytes_of(e);
@@ -108,16 +108,16 @@ deliver(struct rk_queue *q, struct queued *e)
 	struct rk_queue_result result;
 
 	pthread_mutex_lock(&q->mutex);
-	if (e->error != NULL && !q->failure.code)
+	if (e->error != nullptr && !q->failure.code)
 		q->failure = *e->error;
-	if (q->options.done == NULL) {
+	if (q->options.done == nullptr) {
 		list_push(&q->results, e);
 		wakeup_set(&q->has_results, true);
 	} else {
 		release(q, e, &result);
 	}
 	pthread_mutex_unlock(&q->mutex);
-	if (q->options.done != NULL && !q->is_orphan)
+	if (q->options.done != nullptr && !q->is_orphan)
 		q->options.done(q->options.user, &result);
 }
 
@@ -128,8 +128,8 @@ finish(struct rk_queue *q, struct list batch)
 	struct queued *e;
 	size_t woken = 0;
 
-	while ((e = list_pop(&batch)) != NULL) {
-		if (e->waiter != NULL) {
+	while ((e = list_pop(&batch)) != nullptr) {
+		if (e->waiter != nullptr) {
 			sem_post(e->waiter); /* `e` is gone. */
 			woken++;
 		} else {
@@ -153,7 +153,7 @@ static void
 give_up(struct rk_queue *q, uint64_t until_ms, const struct rk_error *why,
 	struct list *batch)
 {
-	while (q->waiting.head != NULL &&
+	while (q->waiting.head != nullptr &&
 	       q->waiting.head->came_ms <= until_ms) {
 		list_push(batch, list_pop(&q->waiting));
 		sender_fail_queued(batch->tail, why, RK_KEY_NO_INDEX);
@@ -181,7 +181,7 @@ give_up_late(struct rk_queue *q, enum rk_code rc, struct list *batch)
 static struct list
 send_next(struct rk_queue *q)
 {
-	struct list batch = {.head = NULL};
+	struct list batch = {};
 	struct rk_error why;
 	enum rk_code rc;
 	size_t count;
@@ -246,7 +246,7 @@ queue_free(struct rk_queue *q)
 	struct rk_queue_result ignored;
 	struct queued *e;
 
-	while ((e = list_pop(&q->results)) != NULL)
+	while ((e = list_pop(&q->results)) != nullptr)
 		release(q, e, &ignored);
 	rk_client_close(q->sender.client);
 	wakeup_close(&q->has_results);
@@ -263,8 +263,8 @@ run(void *arg)
 	struct rk_queue *q = arg;
 
 	pthread_mutex_lock(&q->mutex);
-	while (q->waiting.head != NULL || !q->is_closing) {
-		if (q->waiting.head != NULL)
+	while (q->waiting.head != nullptr || !q->is_closing) {
+		if (q->waiting.head != nullptr)
 			step(q);
 		else
 			pthread_cond_wait(&q->work, &q->mutex);
@@ -307,12 +307,12 @@ check_caller(const struct rk_queue *q, bool waits, struct rk_error *err)
 static enum rk_code
 check_keyed(const struct rk_keyed *keyed, struct rk_error *err)
 {
-	struct bytes query = {.data = NULL};
+	struct bytes query = {};
 	enum rk_code rc;
 
-	if (keyed->key == NULL && keyed->ttl_ms != 0)
+	if (keyed->key == nullptr && keyed->ttl_ms != 0)
 		return error_set(err, RK_USAGE, "a lease needs a key");
-	if (keyed->key == NULL && keyed->only_if == NULL)
+	if (keyed->key == nullptr && keyed->only_if == nullptr)
 		return RK_OK;
 	bytes_append_char(&query, '/');
 	rc = keys_put_query(&query, keyed, err);
@@ -342,7 +342,7 @@ read_entry(const struct rk_queue_entry *entry, struct queued *e,
 		return error_set(err, RK_USAGE,
 				 "entry of %zu bytes; at most %u", entry->len,
 				 LIMIT_ENTRY_BYTES);
-	if (entry->data == NULL && entry->len > 0)
+	if (entry->data == nullptr && entry->len > 0)
 		return error_set(err, RK_USAGE, "the entry's data is NULL");
 	return check_keyed(&e->keyed, err);
 }
@@ -354,8 +354,8 @@ init_sync(struct rk_queue *q)
 {
 	pthread_condattr_t monotonic;
 
-	pthread_mutex_init(&q->mutex, NULL);
-	pthread_cond_init(&q->progress, NULL);
+	pthread_mutex_init(&q->mutex, nullptr);
+	pthread_cond_init(&q->progress, nullptr);
 	pthread_condattr_init(&monotonic);
 	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
 	pthread_cond_init(&q->work, &monotonic);
@@ -371,7 +371,7 @@ start(struct rk_queue *q, struct rk_client *c, struct rk_error *err)
 	    rk_client_copy(c, &q->sender.client, err))
 		return err->code;
 	rk_client_watch(q->sender.client, q->cancelled.fd, wakeup_cancels,
-			NULL);
+			nullptr);
 	return runner_start(client_of(q->sender.client)->runners, run, q,
 			    &q->runner, err);
 }
@@ -382,7 +382,7 @@ rk_queue_open(struct rk_client *c, const struct rk_queue_options *options,
 {
 	struct rk_queue *q = mem_alloc(1, sizeof *q);
 
-	if (options != NULL)
+	if (options != nullptr)
 		q->options = *options;
 	if (q->options.max_entries == 0)
 		q->options.max_entries = MAX_ENTRIES_DEFAULT;
@@ -426,7 +426,7 @@ add(struct rk_queue *q, struct queued *e, struct rk_error *err)
 		rc = cancelled_error(err);
 	else if (q->is_closing) /* Or a callback could keep it open for ever. */
 		rc = error_set(err, RK_FAILED, "the queue is closing");
-	else if (e->waiter == NULL)
+	else if (e->waiter == nullptr)
 		rc = reserve(q, bytes_of(e), err);
 	if (!rc) {
 		list_push(&q->waiting, e);
@@ -453,10 +453,10 @@ add_and_wait(struct rk_queue *q, struct queued *e, struct rk_error *err)
 	rc = add(q, e, err);
 	while (!rc && sem_wait(&waiter) < 0 && errno == EINTR)
 		continue;
-	e->waiter = NULL;
+	e->waiter = nullptr;
 	sem_destroy(&waiter);
-	pthread_setcancelstate(state, NULL);
-	if (e->error != NULL) {
+	pthread_setcancelstate(state, nullptr);
+	if (e->error != nullptr) {
 		*err = *e->error;
 		rc = err->code;
 		mem_free(e->error);
@@ -475,19 +475,19 @@ rk_queue_append(struct rk_queue *q, const struct rk_queue_entry *entry,
 		rc = check_caller(q, true, err);
 	if (!rc)
 		rc = add_and_wait(q, &e, err);
-	if (index != NULL)
+	if (index != nullptr)
 		*index = e.index;
-	if (there != NULL)
+	if (there != nullptr)
 		*there = e.there;
 	return rc;
 }
 
-/* Copy `size` bytes to `*at`, and advance it. NULL if there are none. */
+/* Copy `size` bytes to `*at`, and advance it. Null if there are none. */
 static const void *
 copy_to(char **at, const void *from, size_t size)
 {
 	if (size == 0)
-		return NULL;
+		return nullptr;
 	*at += size;
 	return memcpy(*at - size, from, size);
 }
@@ -502,7 +502,7 @@ rk_queue_submit(struct rk_queue *q, const struct rk_queue_entry *entry,
 
 	if (check_caller(q, false, err) || read_entry(entry, &borrowed, err))
 		return err->code;
-	e = mem_resize(NULL, 1, sizeof *e + bytes_of(&borrowed));
+	e = mem_resize(nullptr, 1, sizeof *e + bytes_of(&borrowed));
 	*e = borrowed;
 	at = (char *)(e + 1);
 	e->data.data = copy_to(&at, entry->data, entry->len);
@@ -518,7 +518,7 @@ rk_queue_submit(struct rk_queue *q, const struct rk_queue_entry *entry,
 int
 rk_queue_fd(const struct rk_queue *q)
 {
-	return q->options.done == NULL ? q->has_results.fd : -1;
+	return q->options.done == nullptr ? q->has_results.fd : -1;
 }
 
 bool
@@ -531,10 +531,10 @@ rk_queue_take(struct rk_queue *q, struct rk_queue_result *result)
 		return false;
 	pthread_mutex_lock(&q->mutex);
 	e = list_pop(&q->results);
-	has_one = e != NULL;
+	has_one = e != nullptr;
 	if (has_one)
 		release(q, e, result);
-	wakeup_set(&q->has_results, q->results.head != NULL);
+	wakeup_set(&q->has_results, q->results.head != nullptr);
 	pthread_mutex_unlock(&q->mutex);
 	return has_one;
 }
@@ -558,7 +558,7 @@ rk_queue_flush(struct rk_queue *q, struct rk_error *err)
 		*err = q->failure;
 	q->failure.code = RK_OK;
 	pthread_mutex_unlock(&q->mutex);
-	pthread_setcancelstate(state, NULL);
+	pthread_setcancelstate(state, nullptr);
 	return rc;
 }
 
@@ -577,7 +577,7 @@ rk_queue_close(struct rk_queue *q)
 {
 	bool was_closing;
 
-	if (q == NULL || is_inherited(q))
+	if (q == nullptr || is_inherited(q))
 		return;
 	pthread_mutex_lock(&q->mutex);
 	was_closing = q->is_closing;

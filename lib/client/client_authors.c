@@ -7,16 +7,16 @@
 #include "entry/author_pattern.h"
 #include "entry/line.h"
 
-_Static_assert(RK_AUTHOR_BYTES == LIMIT_AUTHOR_BYTES, "every author fits");
+static_assert(RK_AUTHOR_BYTES == LIMIT_AUTHOR_BYTES, "every author fits");
 
 static struct slice
 author_of(const struct rk_entry *entry)
 {
-	struct line line = {.len = 0};
+	struct line line = {};
 
-	if (entry->line == NULL ||
+	if (entry->line == nullptr ||
 	    !line_head(entry->line, entry->line_len, &line))
-		return (struct slice){.len = 0};
+		return (struct slice){};
 	return line.by;
 }
 

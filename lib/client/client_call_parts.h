@@ -30,7 +30,7 @@
 /* A probe to one endpoint. */
 struct probe {
 	struct attempt *attempt;
-	struct outbound_call *call; /* NULL: not in flight. */
+	struct outbound_call *call; /* Null: not in flight. */
 };
 
 struct attempt {

@@ -39,23 +39,23 @@ enum setting {
 
 static const struct {
 	const char *name;
-	const char *variable; /* NULL: none. */
-	const char *alias;    /* The option's other name; NULL: none. */
+	const char *variable; /* Null: none. */
+	const char *alias;    /* The option's other name; null: none. */
 } rows[] = {
-	[SETTING_ENDPOINTS] = {"endpoints", "RAFT_ENDPOINTS", NULL},
-	[SETTING_TIMEOUT] = {"timeout", "RAFT_TIMEOUT", NULL},
+	[SETTING_ENDPOINTS] = {"endpoints", "RAFT_ENDPOINTS", nullptr},
+	[SETTING_TIMEOUT] = {"timeout", "RAFT_TIMEOUT", nullptr},
 	[SETTING_CLUSTER] = {"cluster", "RAFT_CLUSTER", "cluster-id"},
-	[SETTING_TLS] = {"tls", "RAFT_TLS", NULL},
-	[SETTING_CACERT] = {"cacert", NULL, NULL},
-	[SETTING_CERT] = {"cert", NULL, NULL},
-	[SETTING_KEY] = {"key", NULL, "tls-key"},
-	[SETTING_TOKEN_FILE] = {"token-file", "RAFT_TOKEN_FILE", NULL},
+	[SETTING_TLS] = {"tls", "RAFT_TLS", nullptr},
+	[SETTING_CACERT] = {"cacert", nullptr, nullptr},
+	[SETTING_CERT] = {"cert", nullptr, nullptr},
+	[SETTING_KEY] = {"key", nullptr, "tls-key"},
+	[SETTING_TOKEN_FILE] = {"token-file", "RAFT_TOKEN_FILE", nullptr},
 };
-_Static_assert(LEN(rows) == SETTING_COUNT, "name every setting");
+static_assert(LEN(rows) == SETTING_COUNT, "name every setting");
 
 struct config {
 	struct rk_client_config public; /* First: the caller frees it. */
-	char *values[SETTING_COUNT];    /* NULL: not set. */
+	char *values[SETTING_COUNT];    /* Null: not set. */
 	int lines[SETTING_COUNT];       /* 0: not from the file. */
 	bool is_from_variable[SETTING_COUNT];
 	struct bytes sources;
@@ -64,7 +64,7 @@ struct config {
 static bool
 is_set(const char *text)
 {
-	return text != NULL && text[0] != '\0';
+	return text != nullptr && text[0] != '\0';
 }
 
 static enum rk_code
@@ -88,9 +88,9 @@ check_value(enum setting s, const char *value, struct rk_error *err)
 	if (s == SETTING_ENDPOINTS && !is_set(value))
 		return error_set(err, RK_USAGE, "endpoints: the list is empty");
 	if (s == SETTING_ENDPOINTS)
-		return client_check(value, NULL, err);
+		return client_check(value, nullptr, err);
 	if (s == SETTING_CLUSTER)
-		return client_check(NULL, value, err);
+		return client_check(nullptr, value, err);
 	if (s == SETTING_TIMEOUT && read_timeout(value, &ms, err))
 		return error_wrap(err, "timeout");
 	return RK_OK;
@@ -101,9 +101,9 @@ static char *
 path_beside(const char *file, const char *path)
 {
 	const char *slash = strrchr(file, '/');
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 
-	if (slash != NULL && is_set(path) && path[0] != '/')
+	if (slash != nullptr && is_set(path) && path[0] != '/')
 		bytes_append(&text, file, (size_t)(slash + 1 - file));
 	bytes_append(&text, path, strlen(path) + 1);
 	return (char *)text.data;
@@ -113,7 +113,7 @@ static bool
 has_name(enum setting s, const char *name)
 {
 	return strcmp(rows[s].name, name) == 0 ||
-	       (rows[s].alias != NULL && strcmp(rows[s].alias, name) == 0);
+	       (rows[s].alias != nullptr && strcmp(rows[s].alias, name) == 0);
 }
 
 static enum rk_code
@@ -162,11 +162,11 @@ find_own_file(char path[PATH_MAX])
 	snprintf(path, PATH_MAX, FILE_OF_UID, (unsigned)geteuid());
 	if (is_own_file(path))
 		return true;
-	if (dir == NULL || dir[0] != '/') {
+	if (dir == nullptr || dir[0] != '/') {
 		dir = secure_getenv("HOME");
 		below = "/.config";
 	}
-	return dir != NULL && dir[0] == '/' &&
+	return dir != nullptr && dir[0] == '/' &&
 	       snprintf(path, PATH_MAX, "%s%s/" FILE_OWN, dir, below) <
 		       PATH_MAX &&
 	       is_own_file(path);
@@ -180,7 +180,7 @@ choose_file(char own[PATH_MAX])
 	const char *path = secure_getenv("RAFT_CONFIG");
 	struct stat status;
 
-	if (path != NULL)
+	if (path != nullptr)
 		return path;
 	if (find_own_file(own))
 		return own;
@@ -214,12 +214,12 @@ add_environment(struct config *c, const char *given[SETTING_COUNT])
 	enum setting s;
 
 	for (s = 0; s < SETTING_COUNT; s++) {
-		if (given[s] == NULL && rows[s].variable != NULL) {
+		if (given[s] == nullptr && rows[s].variable != nullptr) {
 			given[s] = secure_getenv(rows[s].variable);
-			c->is_from_variable[s] = given[s] != NULL;
+			c->is_from_variable[s] = given[s] != nullptr;
 		}
 		if (s <= SETTING_TIMEOUT && !is_set(given[s])) {
-			given[s] = NULL;
+			given[s] = nullptr;
 			c->is_from_variable[s] = false;
 		}
 	}
@@ -229,7 +229,7 @@ static void
 drop(struct config *c, enum setting s)
 {
 	mem_free(c->values[s]);
-	c->values[s] = NULL;
+	c->values[s] = nullptr;
 	c->lines[s] = 0;
 }
 
@@ -240,16 +240,16 @@ drop_dependents(struct config *c, const char *const given[SETTING_COUNT])
 	const char *endpoints = given[SETTING_ENDPOINTS];
 	enum setting s;
 
-	if (endpoints != NULL && c->values[SETTING_ENDPOINTS] != NULL)
+	if (endpoints != nullptr && c->values[SETTING_ENDPOINTS] != nullptr)
 		drop(c, SETTING_CLUSTER);
 	/* A token is a secret, so it goes only to servers that the file's
 	 * authority vouches for. Nobody vouches for a unix socket. */
-	if (endpoints != NULL && strstr(endpoints, URL_OF_PATH) != NULL)
+	if (endpoints != nullptr && strstr(endpoints, URL_OF_PATH) != nullptr)
 		drop(c, SETTING_TOKEN_FILE);
 	for (s = SETTING_TLS; s <= SETTING_KEY; s++) {
-		if (given[s] != NULL)
+		if (given[s] != nullptr)
 			drop(c, SETTING_TOKEN_FILE);
-		if (given[SETTING_TLS] != NULL)
+		if (given[SETTING_TLS] != nullptr)
 			drop(c, s);
 	}
 }
@@ -322,7 +322,7 @@ find_local_cluster(const char *dir, const char *list,
 
 	if (strncmp(list, CLIENT_ONLY, strlen(CLIENT_ONLY)) == 0)
 		list += strlen(CLIENT_ONLY);
-	while (list != NULL) {
+	while (list != nullptr) {
 		list = bytes_list_part(list, &part);
 		skip = strlen(scheme);
 		if (part.len < skip || memcmp(part.data, scheme, skip) != 0)
@@ -344,7 +344,7 @@ find_sockets(struct config *c, struct rk_error *err)
 	const char *endpoints = c->values[SETTING_ENDPOINTS];
 	const char *cluster = c->values[SETTING_CLUSTER];
 	const char *dir = socket_dir_default();
-	struct bytes list = {.data = NULL}, all = {.data = NULL};
+	struct bytes list = {}, all = {};
 	char local[LIMIT_SESSION_ID + 1];
 	enum setting s;
 
@@ -354,7 +354,8 @@ find_sockets(struct config *c, struct rk_error *err)
 			return RK_OK;
 	}
 	if ((is_set(cluster) || !is_set(endpoints)) &&
-	    socket_dir_find(dir, is_set(cluster) ? cluster : NULL, &list, err))
+	    socket_dir_find(dir, is_set(cluster) ? cluster : nullptr, &list,
+			    err))
 		return err->code;
 	/* If `cluster` is not that of this member, its refusal will say so. */
 	if (list.len == 0 && is_set(endpoints) &&
@@ -385,25 +386,26 @@ put_sockets_first(struct config *c)
 	const char *cluster = c->values[SETTING_CLUSTER];
 	const size_t prefix = strlen(URL_OF_PATH);
 	char dir[PATH_MAX], local[LIMIT_SESSION_ID + 1];
-	struct bytes all = {.data = NULL}, sockets = {.data = NULL};
+	struct bytes all = {}, sockets = {};
 	struct rk_error ignored;
 	struct slice first;
 
-	if (list == NULL)
+	if (list == nullptr)
 		return;
 	if (strncmp(list, CLIENT_ONLY, strlen(CLIENT_ONLY)) == 0)
 		list += strlen(CLIENT_ONLY);
 	rest = bytes_list_part(list, &first);
-	if (!url_is_path(list) || rest == NULL ||
+	if (!url_is_path(list) || rest == nullptr ||
 	    first.data[first.len - 1] != '/')
 		return;
 	snprintf(dir, sizeof dir, "%.*s", (int)(first.len - prefix),
 		 list + prefix);
 	if (!is_set(cluster))
-		cluster = find_local_cluster(dir, rest, local) ? local : NULL;
+		cluster =
+			find_local_cluster(dir, rest, local) ? local : nullptr;
 	if (list != c->values[SETTING_ENDPOINTS])
 		bytes_append_text(&all, CLIENT_ONLY);
-	if (cluster != NULL && !is_set(c->values[SETTING_TOKEN_FILE]) &&
+	if (cluster != nullptr && !is_set(c->values[SETTING_TOKEN_FILE]) &&
 	    is_set(socket_dir_default()) &&
 	    socket_dir_find(dir, cluster, &sockets, &ignored) == RK_OK &&
 	    sockets.len > 0)
@@ -434,7 +436,7 @@ load(struct config *c, const char *given[SETTING_COUNT], struct rk_error *err)
 	add_environment(c, given);
 	drop_dependents(c, given);
 	for (s = 0; s < SETTING_COUNT; s++) {
-		if (given[s] != NULL) {
+		if (given[s] != nullptr) {
 			drop(c, s);
 			v[s] = mem_strdup(given[s]);
 		}
@@ -455,7 +457,7 @@ load(struct config *c, const char *given[SETTING_COUNT], struct rk_error *err)
 	if (has_lines)
 		describe(c, path);
 	/* That of the file was checked with its line. */
-	if (v[SETTING_TIMEOUT] != NULL &&
+	if (v[SETTING_TIMEOUT] != nullptr &&
 	    read_timeout(v[SETTING_TIMEOUT], &options->timeout_ms, err))
 		return error_wrap(err, "RAFT_TIMEOUT");
 	return RK_OK;
@@ -472,7 +474,7 @@ rk_client_config_read(const char *endpoints, const char *cluster,
 	};
 	struct config *c = mem_alloc(1, sizeof *c);
 
-	if (tls != NULL) {
+	if (tls != nullptr) {
 		given[SETTING_TLS] = tls->dir;
 		given[SETTING_CACERT] = tls->cacert;
 		given[SETTING_CERT] = tls->cert;
@@ -493,7 +495,7 @@ rk_client_config_free(struct rk_client_config *config)
 	struct config *c = (struct config *)config;
 	enum setting s;
 
-	if (c == NULL)
+	if (c == nullptr)
 		return;
 	for (s = 0; s < SETTING_COUNT; s++)
 		mem_free(c->values[s]);
@@ -504,7 +506,8 @@ rk_client_config_free(struct rk_client_config *config)
 bool
 rk_client_config_has_timeout(const struct rk_client_config *config)
 {
-	return ((const struct config *)config)->values[SETTING_TIMEOUT] != NULL;
+	return ((const struct config *)config)->values[SETTING_TIMEOUT] !=
+	       nullptr;
 }
 
 bool
@@ -537,7 +540,7 @@ rk_client_open_env(struct rk_client **client, struct rk_error *err)
 	struct rk_client_config *config;
 	enum rk_code rc;
 
-	if (rk_client_config_read(NULL, NULL, NULL, &config, err))
+	if (rk_client_config_read(nullptr, nullptr, nullptr, &config, err))
 		return err->code;
 	rc = client_open_config(config, client, err);
 	if (!rc && rk_client_config_has_timeout(config))

@@ -82,7 +82,7 @@ client_add_learned(struct client *c, const char *list)
 	char url[LIMIT_URL_BYTES];
 	struct slice part;
 
-	while (list != NULL) {
+	while (list != nullptr) {
 		list = bytes_list_part(list, &part);
 		if (snprintf(url, sizeof url, "%.*s", (int)part.len,
 			     (const char *)part.data) < (int)sizeof url)
@@ -171,13 +171,13 @@ client_add_given(struct client *c, const char *list, struct rk_error *err)
 	const char *text;
 	bool is_https, is_dir;
 
-	if (list == NULL || list[0] == '\0')
+	if (list == nullptr || list[0] == '\0')
 		list = ENDPOINT_DEFAULT;
 	c->uses_only_given =
 		strncmp(list, CLIENT_ONLY, strlen(CLIENT_ONLY)) == 0;
 	if (c->uses_only_given)
 		list += strlen(CLIENT_ONLY);
-	while (list != NULL) {
+	while (list != nullptr) {
 		list = bytes_list_part(list, &part);
 		if (is_file(part)) {
 			if (add_file(c, part, err))
@@ -205,7 +205,7 @@ client_add_given(struct client *c, const char *list, struct rk_error *err)
 				"to 107 bytes in PATH",
 				(int)part.len, text);
 		is_dir = url_is_path(url) && url[strlen(url) - 1] == '/';
-		if (is_dir && (list == NULL || c->endpoint_count > 0))
+		if (is_dir && (list == nullptr || c->endpoint_count > 0))
 			return error_set(
 				err, RK_USAGE,
 				"endpoint '%s': a directory of sockets comes "
@@ -249,7 +249,7 @@ client_note_silence(struct client *c, bool was_silent)
 static bool
 may_switch_to(struct client *c, struct endpoint *e)
 {
-	struct side_call s = {.status = 0};
+	struct side_call s = {};
 
 	if (e->avoid_ms == 0)
 		return true;
@@ -342,7 +342,7 @@ client_settle(struct rk_client *client)
 	struct rk_error ignored;
 	CLIENT_HELD struct client *c = client_begin(client, &ignored);
 
-	if (c == NULL)
+	if (c == nullptr)
 		return;
 	if (c->call_count < TLS_CALLS)
 		c->call_count = TLS_CALLS;

@@ -14,7 +14,8 @@
 const char *
 failure_nothing_done(const struct client_request *q)
 {
-	return q->nothing_done != NULL ? q->nothing_done : "nothing was done";
+	return q->nothing_done != nullptr ? q->nothing_done
+					  : "nothing was done";
 }
 
 /* Add the hint for an unknown outcome. */
@@ -22,8 +23,8 @@ static void
 hint_doubt(struct tries *t, const struct client_request *q)
 {
 	error_hint(&t->doubt, "%s",
-		   q->maybe_done != NULL ? q->maybe_done
-					 : "it may be committed");
+		   q->maybe_done != nullptr ? q->maybe_done
+					    : "it may be committed");
 }
 
 void
@@ -100,7 +101,7 @@ no_member(const struct client *c, const struct client_request *q,
 {
 	const char *advice = "Is a member running there? Set the address with "
 			     "-e or RAFT_ENDPOINTS";
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	size_t i;
 
 	for (i = 0; i < c->endpoint_count; i++) {
@@ -159,7 +160,7 @@ static enum rk_code
 denied(const struct client *c, const struct client_request *q,
        const struct tries *t, struct rk_error *err)
 {
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 
 	*err = t->last;
 	if (t->has_expired)

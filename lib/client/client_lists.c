@@ -7,8 +7,8 @@
 void
 client_learn_revoked(struct client *c, bool is_urgent)
 {
-	struct side_call s = {.status = 0};
-	struct trust *next = NULL;
+	struct side_call s = {};
+	struct trust *next = nullptr;
 
 	if (!c->is_tls || c->is_cancelled ||
 	    c->reply.revoked <= trust_revoked_count(outbound_trust(c->out)) ||
@@ -30,7 +30,7 @@ client_learn_revoked(struct client *c, bool is_urgent)
 		c->revoked_tried = c->reply.revoked;
 	if (s.status == 200)
 		next = trust_learn(outbound_trust(c->out), &s.body);
-	if (next != NULL)
+	if (next != nullptr)
 		outbound_use_trust(c->out, next);
 	bytes_close(&s.body);
 }

@@ -15,10 +15,10 @@ struct queued {
 	struct rk_keyed keyed; /* Only key, only_if and ttl_ms. */
 	void *tag;
 	uint64_t came_ms;
-	sem_t *waiter; /* Of rk_queue_append(); NULL: it was submitted. */
+	sem_t *waiter; /* Of rk_queue_append(); null: it was submitted. */
 	/* The outcome. */
 	rk_index index, there;
-	struct rk_error *error; /* Owned; NULL: none. */
+	struct rk_error *error; /* Owned; null: none. */
 };
 
 void sender_fail_queued(struct queued *e, const struct rk_error *why,

@@ -34,7 +34,7 @@ static enum rk_code
 snapshot_decode(const json_t *object, struct rk_snapshot *s,
 		struct rk_error *err)
 {
-	*s = (struct rk_snapshot){.index = 0};
+	*s = (struct rk_snapshot){};
 	if (json_get_copy(object, "id", s->id, sizeof s->id, err) ||
 	    json_get_u64(object, "index", LIMIT_NUMBER, &s->index, err) ||
 	    json_get_u64(object, "term", LIMIT_NUMBER, &s->term, err) ||
@@ -99,7 +99,7 @@ take_at_member(struct client *c, struct client_deadline *deadline,
 	       struct rk_error *err)
 {
 	bool any = purpose == TAKE_ANY;
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	/* A late snapshot changes no entry, and a member may take one at any
 	 * time by itself. So the request needs no fence. For a current
 	 * snapshot, the caller has already made the member catch up. */
@@ -205,13 +205,13 @@ rk_client_snapshot_take(struct rk_client *client, struct rk_snapshot *snapshot,
 	CLIENT_HELD struct client *c = client_begin(client, err);
 	struct client_deadline deadline;
 
-	if (c == NULL)
+	if (c == nullptr)
 		return err->code;
 	deadline = client_deadline_begin(c);
 	return take_current(c, &deadline, TAKE_TO_KEEP, snapshot, err);
 }
 
-/* The status of member `id` in the reply to /v1/cluster; NULL: it has none. */
+/* The status of member `id` in the reply to /v1/cluster; null: it has none. */
 static json_t *
 find_status(const json_t *cluster, rk_id id)
 {
@@ -225,7 +225,7 @@ find_status(const json_t *cluster, rk_id id)
 		    (json_int_t)id)
 			return status;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* Ask the member that replied last for the last index of its log. If a witness
@@ -257,8 +257,8 @@ rk_client_snapshot_take_own(struct rk_client *client,
 	struct rk_error ignored;
 	enum rk_code rc;
 
-	*own = (struct rk_own_snapshot){.node = 0};
-	if (c == NULL)
+	*own = (struct rk_own_snapshot){};
+	if (c == nullptr)
 		return err->code;
 	deadline = client_deadline_begin(c);
 	rc = take_at_member(c, &deadline, TAKE_ANY, &own->snapshot, err);
@@ -291,7 +291,7 @@ rk_client_snapshot_list(struct rk_client *client,
 	json_t *array;
 	size_t i;
 
-	if (c == NULL || client_call_json(c, &request, NULL, err) ||
+	if (c == nullptr || client_call_json(c, &request, nullptr, err) ||
 	    json_get_array(c->reply.json, "snapshots", &array, err))
 		return err->code;
 	for (i = 0; i < json_array_size(array) && c->use != CLIENT_CLOSING;
@@ -310,10 +310,10 @@ rk_client_in_touch(struct rk_client *client, rk_id *node)
 	CLIENT_HELD struct client *c = client_begin(client, &ignored);
 
 	*node = 0;
-	if (c == NULL)
+	if (c == nullptr)
 		return false;
 	*node = c->reply.node;
-	return find_current(c, NULL, true, &ignored) == RK_OK;
+	return find_current(c, nullptr, true, &ignored) == RK_OK;
 }
 
 /* ---- fetching ---- */
@@ -370,7 +370,7 @@ resume_download(struct client *c, struct download *d, const char *path,
 {
 	struct client_deadline deadline = client_deadline_begin(c);
 	char range[64];
-	const char *headers[] = {range, NULL};
+	const char *headers[] = {range, nullptr};
 	const struct client_request request = {
 		.path = path,
 		.headers = headers,
@@ -514,6 +514,6 @@ snapshot_save(struct client *c, const char *id,
 {
 	struct download d = {.c = c, .piece = piece, .user = user};
 
-	return id != NULL ? fetch(c, id, 0, &d, err)
-			  : fetch_current(c, &d, err);
+	return id != nullptr ? fetch(c, id, 0, &d, err)
+			     : fetch_current(c, &d, err);
 }

@@ -79,7 +79,7 @@ begin_next_round(struct client *c, struct census *s,
 
 /* The outcome of a round. */
 struct outcome {
-	struct rk_cluster_status *status; /* NULL: see `err`. */
+	struct rk_cluster_status *status; /* Null: see `err`. */
 	struct rk_error err;
 	struct status_failure failure;
 };
@@ -89,20 +89,22 @@ struct outcome {
 static void
 take_outcome(struct census *s, bool is_whole, struct outcome *o)
 {
-	if (!is_whole && o->status != NULL)
+	if (!is_whole && o->status != nullptr)
 		return;
 	rk_cluster_status_free(o->status);
-	o->status = NULL;
+	o->status = nullptr;
 	if (!is_whole && o->err.code && !census_has_answer(s))
 		return;
 	if (census_result(s, &o->status, &o->err) == RK_OK &&
 	    census_check(s, o->status, &o->err)) {
 		rk_cluster_status_free(o->status);
-		o->status = NULL;
+		o->status = nullptr;
 	}
-	o->failure.is_partial = o->status == NULL && (census_has_answer(s) ||
-						      census_lacks_address(s));
-	o->failure.has_timed_out = o->status == NULL && census_has_timed_out(s);
+	o->failure.is_partial =
+		o->status == nullptr &&
+		(census_has_answer(s) || census_lacks_address(s));
+	o->failure.has_timed_out =
+		o->status == nullptr && census_has_timed_out(s);
 }
 
 static enum rk_code
@@ -114,7 +116,7 @@ deliver(struct client *c, const struct outcome *o,
 		rk_cluster_status_free(o->status);
 		return error_set(err, RK_FAILED, "interrupted");
 	}
-	if (o->status == NULL) {
+	if (o->status == nullptr) {
 		*err = o->err;
 		if (c->is_local && err->code == RK_UNREACHABLE &&
 		    !o->failure.is_partial)
@@ -134,17 +136,17 @@ ask_status(struct client *c, bool awaits_election,
 {
 	const struct client_deadline deadline = client_deadline_begin(c);
 	struct census *s = begin_census(c);
-	struct outcome o = {.status = NULL};
+	struct outcome o = {};
 
 	take_outcome(s, await_round(c, s, true, &deadline), &o);
 	/* The resolver asks a second name server only after 5 s. */
-	while (awaits_election && o.status == NULL && census_lacks_address(s) &&
-	       may_go_on(c, &deadline)) {
+	while (awaits_election && o.status == nullptr &&
+	       census_lacks_address(s) && may_go_on(c, &deadline)) {
 		begin_next_round(c, s, &deadline);
 		take_outcome(s, await_round(c, s, true, &deadline), &o);
 	}
 	if (awaits_election && census_has_silent(s) &&
-	    (o.status == NULL || o.status->verdict == RK_NO_QUORUM) &&
+	    (o.status == nullptr || o.status->verdict == RK_NO_QUORUM) &&
 	    may_go_on(c, &deadline)) {
 		begin_next_round(c, s, &deadline);
 		take_outcome(s, await_round(c, s, true, &deadline), &o);
@@ -160,7 +162,7 @@ rk_client_status(struct rk_client *c, struct rk_cluster_status **out,
 	CLIENT_HELD struct client *held = client_begin(c, err);
 	struct client_deadline deadline;
 
-	if (held == NULL)
+	if (held == nullptr)
 		return err->code;
 	deadline = client_deadline_begin(held);
 	if (ask_status(held, true, out, err))
@@ -177,10 +179,10 @@ take_early(struct census *s,
 	   bool (*is_final)(void *user, const struct rk_cluster_status *status),
 	   void *user, struct outcome *o)
 {
-	struct outcome early = {.status = NULL};
+	struct outcome early = {};
 
 	take_outcome(s, true, &early);
-	if (early.status == NULL || early.status->verdict == RK_NO_QUORUM ||
+	if (early.status == nullptr || early.status->verdict == RK_NO_QUORUM ||
 	    !is_final(user, early.status)) {
 		rk_cluster_status_free(early.status);
 		return false;
@@ -198,24 +200,26 @@ rk_client_status_wait(struct rk_client *client,
 		      struct rk_error *err)
 {
 	CLIENT_HELD struct client *c = client_begin(client, err);
-	struct outcome o = {.status = NULL};
+	struct outcome o = {};
 	struct client_deadline deadline;
 	struct census *s;
 	bool is_done;
 
-	if (c == NULL)
+	if (c == nullptr)
 		return err->code;
 	deadline = client_deadline_begin(c);
 	s = begin_census(c);
 	for (;;) {
-		if (is_final != NULL && !await_round(c, s, false, &deadline) &&
+		if (is_final != nullptr &&
+		    !await_round(c, s, false, &deadline) &&
 		    take_early(s, is_final, user, &o))
 			break;
 		take_outcome(s, await_round(c, s, true, &deadline), &o);
-		if (o.status == NULL)
-			is_done = o.err.code == RK_DENIED ||
-				  (is_final == NULL && census_trusts_none(s));
-		else if (is_final == NULL)
+		if (o.status == nullptr)
+			is_done =
+				o.err.code == RK_DENIED ||
+				(is_final == nullptr && census_trusts_none(s));
+		else if (is_final == nullptr)
 			is_done = !census_has_silent(s) ||
 				  verdict_are_absent_down(o.status);
 		else
@@ -225,7 +229,7 @@ rk_client_status_wait(struct rk_client *client,
 		begin_next_round(c, s, &deadline);
 	}
 	end_census(s);
-	if (o.status != NULL && o.status->verdict != RK_NO_QUORUM)
+	if (o.status != nullptr && o.status->verdict != RK_NO_QUORUM)
 		client_keep_up(c, &deadline);
 	return deliver(c, &o, out, err);
 }
@@ -241,10 +245,10 @@ rk_client_first_leads(struct rk_client *client, bool *leads,
 	enum rk_code rc;
 
 	*leads = false;
-	if (c == NULL)
+	if (c == nullptr)
 		return err->code;
 	c->at = 0;
-	rc = client_call(c, &request, NULL, &last);
+	rc = client_call(c, &request, nullptr, &last);
 	*leads = !rc;
 	if (!rc || rc == RK_NO_LEADER)
 		return RK_OK;
@@ -299,7 +303,7 @@ enum rk_code
 client_no_leader(struct client *c, const char *otherwise, struct rk_error *err)
 {
 	struct rk_cluster_status *status;
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	struct rk_error failed;
 	size_t count = 0;
 	size_t up = 0;
@@ -335,7 +339,7 @@ struct answer {
 	const struct rk_recent_event **event_at;
 };
 
-/* null means that there was none. */
+/* Null means that there was none. */
 static enum rk_code
 get_or_none(const json_t *object, const char *name, uint64_t *n,
 	    struct rk_error *err)
@@ -418,7 +422,7 @@ rk_client_recent(struct rk_client *client, bool any, struct rk_recent **recent,
 		.needs_no_leader = any};
 	struct answer *a;
 
-	if (c == NULL || client_call_json(c, &request, NULL, err))
+	if (c == nullptr || client_call_json(c, &request, nullptr, err))
 		return err->code;
 	a = mem_alloc(1, sizeof *a);
 	if (read_answer(c->reply.json, a, err)) {
@@ -435,7 +439,7 @@ rk_recent_free(struct rk_recent *recent)
 	/* `recent` is the first field. */
 	struct answer *a = (struct answer *)recent;
 
-	if (a == NULL)
+	if (a == nullptr)
 		return;
 	mem_free(a->samples);
 	mem_free(a->sample_at);

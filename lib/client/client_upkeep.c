@@ -48,13 +48,13 @@ static bool
 has_url(const struct bytes *urls, const char *url)
 {
 	return urls->len > 0 &&
-	       memmem(urls->data, urls->len, url, strlen(url) + 1) != NULL;
+	       memmem(urls->data, urls->len, url, strlen(url) + 1) != nullptr;
 }
 
 void
 client_read_members(struct client *c)
 {
-	struct bytes text = {.data = NULL}, urls = {.data = NULL};
+	struct bytes text = {}, urls = {};
 	size_t at;
 
 	read_members(c, &text, &urls);
@@ -80,8 +80,8 @@ add_line(struct bytes *text, const char *url)
 void
 client_keep_members(struct client *c, const char *list)
 {
-	struct bytes old = {.data = NULL}, urls = {.data = NULL};
-	struct bytes text = {.data = NULL};
+	struct bytes old = {}, urls = {};
+	struct bytes text = {};
 	const char *used = c->endpoints[c->at].url;
 	char url[LIMIT_URL_BYTES];
 	bool has_used = false;
@@ -91,7 +91,7 @@ client_keep_members(struct client *c, const char *list)
 		return;
 	c->members_ms = clock_now_ms() + MEMBERS_MS;
 	read_members(c, &old, &urls);
-	while (list != NULL) {
+	while (list != nullptr) {
 		list = bytes_list_part(list, &part);
 		if (!url_complete((const char *)part.data, part.len, url) ||
 		    !url_is_valid(url))
@@ -120,16 +120,17 @@ on_members(void *user, struct outbound_call *call,
 	const char *list =
 		reply->outcome == OUTBOUND_OK
 			? outbound_reply_header(call, HEADER_CURRENT_MEMBERS)
-			: NULL;
+			: nullptr;
 
-	if (list != NULL)
+	if (list != nullptr)
 		client_keep_members(c, list);
 }
 
 uint64_t
 client_watch_members(struct client *c)
 {
-	static const char *const headers[] = {HEADER_WANT_MEMBERS ": 1", NULL};
+	static const char *const headers[] = {HEADER_WANT_MEMBERS ": 1",
+					      nullptr};
 	const struct endpoint *e = &c->endpoints[c->at];
 	const uint64_t now_ms = clock_now_ms();
 
@@ -161,9 +162,9 @@ follow_files(struct client *c)
 {
 	struct trust *next = trust_reread(outbound_trust(c->out));
 
-	if (next != NULL)
+	if (next != nullptr)
 		outbound_use_trust(c->out, next);
-	return next != NULL;
+	return next != nullptr;
 }
 
 static void
@@ -172,7 +173,7 @@ on_renewed(void *user, struct outbound_call *call,
 {
 	struct client *c = user;
 	struct rk_error ignored;
-	json_t *body = NULL;
+	json_t *body = nullptr;
 	const char *cert;
 
 	(void)call;
@@ -192,16 +193,16 @@ ask_for_certificate(struct client *c, const char *url, unsigned first_address,
 		    uint64_t wait_ms)
 {
 	static const char *const headers[] = {"Content-Type: application/json",
-					      NULL};
-	struct bytes old = {.data = NULL}, request = {.data = NULL};
-	struct bytes body = {.data = NULL};
-	json_t *o = NULL;
+					      nullptr};
+	struct bytes old = {}, request = {};
+	struct bytes body = {};
+	json_t *o = nullptr;
 
 	if (renewal_begin(outbound_trust(c->out), wait_ms, &old, &request))
 		o = json_pack("{s:o, s:s%}", "cert",
 			      json_text_n(old.data, old.len), "request",
 			      request.data, request.len);
-	if (o != NULL) {
+	if (o != nullptr) {
 		json_write_steal(&body, o);
 		c->is_renewing = c->awaits_renewal = true;
 		outbound_start(c->out,
@@ -287,7 +288,7 @@ rk_client_renew_certificate(struct rk_client *client)
 	CLIENT_HELD struct client *c = client_begin(client, &ignored);
 	uint64_t wait_ms;
 
-	if (c == NULL || !c->is_tls || now_ms < c->renew_ms)
+	if (c == nullptr || !c->is_tls || now_ms < c->renew_ms)
 		return;
 	if (needs_renewal(c, &wait_ms)) {
 		/* This finds a member that is up, and begins the renewal. */

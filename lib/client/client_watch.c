@@ -30,7 +30,7 @@ find(const struct watches *all, int fd)
 		if (all->items[i].fd == fd)
 			return &all->items[i];
 	}
-	return NULL;
+	return nullptr;
 }
 
 static void
@@ -38,7 +38,7 @@ drop(struct watches *all, int fd)
 {
 	struct watch *w = find(all, fd);
 
-	if (w != NULL)
+	if (w != nullptr)
 		*w = all->items[--all->count];
 }
 
@@ -46,12 +46,12 @@ static void
 replace(struct rk_client *client, struct watch w)
 {
 	struct watches *all = client_of(client)->watches;
-	CLIENT_HELD struct client *taken = NULL;
+	CLIENT_HELD struct client *taken = nullptr;
 
 	if (!client_borrow(client_of(client), &taken))
 		return;
 	drop(all, w.fd);
-	if (w.ready == NULL)
+	if (w.ready == nullptr)
 		return;
 	all->items = mem_grow(all->items, &all->cap, all->count + 1,
 			      sizeof *all->items);
@@ -78,14 +78,14 @@ rk_client_tick(struct rk_client *client, uint32_t period_ms,
 				       .user = user});
 }
 
-/* The client of this process; NULL if it has made no call yet. */
+/* The client of this process; null if it has made no call yet. */
 static const struct client *
 find_own(const struct rk_client *client)
 {
 	const struct client *c = client_of(client);
 
 	/* A forked child uses a clone, and starts uncancelled. */
-	while (c != NULL && c->process != getpid())
+	while (c != nullptr && c->process != getpid())
 		c = c->clone;
 	return c;
 }
@@ -95,7 +95,7 @@ rk_client_cancelled(const struct rk_client *client)
 {
 	const struct client *c = find_own(client);
 
-	return c != NULL && c->is_cancelled;
+	return c != nullptr && c->is_cancelled;
 }
 
 const struct rk_failure *
@@ -105,9 +105,9 @@ rk_client_failure(const struct rk_client *client)
 	const struct client *c = find_own(client);
 
 	/* In a callback, the failed call has used a clone. */
-	while (c != NULL && c->use != CLIENT_IDLE)
+	while (c != nullptr && c->use != CLIENT_IDLE)
 		c = c->clone;
-	return c != NULL ? &c->failure : &none;
+	return c != nullptr ? &c->failure : &none;
 }
 
 bool
@@ -115,7 +115,7 @@ rk_client_status_partial(const struct rk_client *client)
 {
 	const struct client *c = find_own(client);
 
-	return c != NULL && c->status_failure.is_partial;
+	return c != nullptr && c->status_failure.is_partial;
 }
 
 /* Call the function of a watch, if its descriptor or its time has come. */
@@ -126,8 +126,8 @@ serve(struct client *c, struct pollfd *p)
 	enum rk_watch next = RK_WATCH_OFF;
 
 	/* A call in a callback may have served it in the meantime. */
-	if (w == NULL || (p->fd == TICK_FD ? clock_now_ms() < w->due_ms
-					   : poll(p, 1, 0) <= 0))
+	if (w == nullptr || (p->fd == TICK_FD ? clock_now_ms() < w->due_ms
+					      : poll(p, 1, 0) <= 0))
 		return;
 	w->due_ms = clock_now_ms() + w->period_ms;
 	w->is_served = true;
@@ -135,11 +135,11 @@ serve(struct client *c, struct pollfd *p)
 		next = w->ready(w->user);
 	w = find(c->watches, p->fd);
 	/* A watch that the callback has added is not being served. */
-	if (w != NULL && w->is_served && next == RK_WATCH_OFF)
+	if (w != nullptr && w->is_served && next == RK_WATCH_OFF)
 		drop(c->watches, p->fd);
-	else if (w != NULL)
+	else if (w != nullptr)
 		w->is_served = false;
-	for (; next == RK_WATCH_CANCEL && c != NULL; c = c->outer)
+	for (; next == RK_WATCH_CANCEL && c != nullptr; c = c->outer)
 		c->is_cancelled = true;
 }
 
@@ -154,7 +154,7 @@ client_wait(struct client *c, uint64_t until_ms)
 	int left_ms = INT32_MAX;
 	size_t count = 1, i;
 
-	if (tick != NULL && !tick->is_served && tick->due_ms < until_ms)
+	if (tick != nullptr && !tick->is_served && tick->due_ms < until_ms)
 		until_ms = tick->due_ms;
 	if (until_ms <= now_ms)
 		left_ms = 0;
@@ -198,7 +198,7 @@ client_sleep(struct rk_client *client, uint64_t pause_ms)
 	struct rk_error ignored;
 	CLIENT_HELD struct client *c = client_begin(client, &ignored);
 
-	if (c != NULL)
+	if (c != nullptr)
 		client_pause(c, pause_ms, &never);
 }
 
@@ -207,5 +207,5 @@ rk_client_met_other_cluster(const struct rk_client *client)
 {
 	const struct client *const c = find_own(client);
 
-	return c != NULL && c->reply.is_other_cluster;
+	return c != nullptr && c->reply.is_other_cluster;
 }

@@ -23,7 +23,7 @@ compare(const void *a, const void *b)
 bool
 key_set_has(const struct key_set *s, struct slice key)
 {
-	return tfind(item_of(key), &s->root, compare) != NULL;
+	return tfind(item_of(key), &s->root, compare) != nullptr;
 }
 
 void
@@ -33,7 +33,7 @@ key_set_note(struct key_set *s, struct slice key, bool exists)
 		return;
 	if (!exists)
 		tdelete(item_of(key), &s->root, compare);
-	else if (tsearch(item_of(key), &s->root, compare) == NULL)
+	else if (tsearch(item_of(key), &s->root, compare) == nullptr)
 		abort();
 	s->count = exists ? s->count + 1 : s->count - 1;
 }
@@ -48,5 +48,5 @@ void
 key_set_close(struct key_set *s)
 {
 	tdestroy(s->root, keep);
-	*s = (struct key_set){.count = 0};
+	*s = (struct key_set){};
 }

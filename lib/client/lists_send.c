@@ -38,7 +38,7 @@ is_network(const char *url)
 static void
 offer(struct sending *s, struct side_call *call, const char *url)
 {
-	struct bytes body = {.data = NULL};
+	struct bytes body = {};
 
 	lists_encode(&body, &s->lists);
 	error_set(&call->why, RK_UNREACHABLE, OUTBOUND_LATE);
@@ -77,7 +77,7 @@ is_being_offered(const struct sending *s, const char *url)
 	size_t i;
 
 	for (i = 0; i < s->status->count; i++) {
-		if (s->to[i].call.call != NULL &&
+		if (s->to[i].call.call != nullptr &&
 		    strcmp(s->status->members[i].address, url) == 0)
 			return true;
 	}
@@ -93,7 +93,7 @@ offer_to_endpoints(struct sending *s)
 	size_t i;
 
 	for (i = 0; i < s->c->endpoint_count; i++) {
-		if (e[i].is_given && s->endpoints[i].call == NULL &&
+		if (e[i].is_given && s->endpoints[i].call == nullptr &&
 		    !is_being_offered(s, e[i].url) &&
 		    (is_used || is_network(e[i].url)))
 			offer(s, &s->endpoints[i], e[i].url);
@@ -106,8 +106,8 @@ static enum rk_code
 compare_reply(const struct sending *s, struct delivery *d, struct slice body,
 	      struct rk_error *err)
 {
-	struct lists theirs = {0};
-	const char *fault = NULL;
+	struct lists theirs = {};
+	const char *fault = nullptr;
 	struct rk_error ignored;
 	enum rk_code rc = RK_OK;
 
@@ -115,9 +115,9 @@ compare_reply(const struct sending *s, struct delivery *d, struct slice body,
 		fault = "its reply is not a member's";
 	else if (!lists_cover(&theirs, &s->lists))
 		fault = "it has not accepted the lists";
-	d->effect = fault != NULL ? RK_CERT_UNCONFIRMED : RK_CERT_STORED;
+	d->effect = fault != nullptr ? RK_CERT_UNCONFIRMED : RK_CERT_STORED;
 	d->is_open = false;
-	if (fault != NULL)
+	if (fault != nullptr)
 		error_set(&d->why, RK_REJECTED, "%s", fault);
 	if (!lists_cover(&s->lists, &theirs))
 		rc = cert_dir_merge(s->dir, &theirs, err);
@@ -131,7 +131,7 @@ take_reply(const struct sending *s, struct side_call *call,
 	   struct rk_error *err)
 {
 	const int status = call->status;
-	struct delivery *d = NULL;
+	struct delivery *d = nullptr;
 	size_t i;
 
 	if (status == 0)
@@ -142,16 +142,16 @@ take_reply(const struct sending *s, struct side_call *call,
 		    strcmp(call->cluster, s->status->cluster) == 0)
 			d = &s->to[i];
 	}
-	if (d != NULL && d->effect != RK_CERT_STORED) {
+	if (d != nullptr && d->effect != RK_CERT_STORED) {
 		d->status = status;
 		d->why = call->why;
 		/* After a failure to store, the status tells what it uses. */
 		d->is_open = status == 500 && d->effect == RK_CERT_UNCONFIRMED;
 	}
-	if (!call->is_refused && (d != NULL || status == 200))
+	if (!call->is_refused && (d != nullptr || status == 200))
 		error_set(&call->why, RK_UNREACHABLE,
 			  "another server answers at its address");
-	if (d == NULL || status != 200)
+	if (d == nullptr || status != 200)
 		return RK_OK;
 	return compare_reply(
 		s, d, (struct slice){call->body.data, call->body.len}, err);
@@ -163,9 +163,9 @@ count_calls(const struct sending *s)
 	size_t count = 0, i;
 
 	for (i = 0; i < s->status->count; i++)
-		count += s->to[i].call.call != NULL;
+		count += s->to[i].call.call != nullptr;
 	for (i = 0; i < s->c->endpoint_count; i++)
-		count += s->endpoints[i].call != NULL;
+		count += s->endpoints[i].call != nullptr;
 	return count;
 }
 
@@ -204,7 +204,7 @@ has_any_replied(const struct sending *s, bool is_direct)
 	return false;
 }
 
-/* The reason why an endpoint has refused the lists; NULL if none has. */
+/* The reason why an endpoint has refused the lists; null if none has. */
 static const struct rk_error *
 find_refusal(const struct sending *s)
 {
@@ -214,7 +214,7 @@ find_refusal(const struct sending *s)
 		if (call->is_refused)
 			return &call->why;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* Whether a member has taken the lists, or one may yet. One that revokes a
@@ -230,7 +230,7 @@ may_spread(const struct sending *s)
 		    s->to[i].status == 500)
 			return true;
 	}
-	return !has_any_replied(s, false) && find_refusal(s) == NULL &&
+	return !has_any_replied(s, false) && find_refusal(s) == nullptr &&
 	       targets_use(s, s->status) == USE_SOME;
 }
 
@@ -258,9 +258,9 @@ judge_running(const struct sending *s, struct delivery *d,
 		d->effect = RK_CERT_DOWN; /* The authority is not in use. */
 		d->is_open = false;
 	} else {
-		d->is_open = d->call.call != NULL || (tells && may_spread(s)) ||
-			     s->had_calls;
-		if (find_refusal(s) != NULL)
+		d->is_open = d->call.call != nullptr ||
+			     (tells && may_spread(s)) || s->had_calls;
+		if (find_refusal(s) != nullptr)
 			d->why = *find_refusal(s);
 	}
 }
@@ -279,10 +279,10 @@ judge_absent(const struct sending *s, struct delivery *d,
 	if (d->status != 0)
 		return;
 	if (has_any_replied(s, true))
-		is_gone = d->call.call == NULL &&
+		is_gone = d->call.call == nullptr &&
 			  (is_gone || d->call.cause == CAUSE_NO_HOST);
 	if (!is_gone) {
-		d->is_open = d->call.call != NULL || cause_is_silence(cause);
+		d->is_open = d->call.call != nullptr || cause_is_silence(cause);
 		if (m->error[0] != '\0')
 			error_set(&d->why, RK_UNREACHABLE, "%s", m->error);
 		return;
@@ -317,7 +317,7 @@ judge(const struct sending *s, size_t i, const struct rk_cluster_status *now)
 static void
 judge_by_status(struct sending *s)
 {
-	struct rk_cluster_status *now = NULL;
+	struct rk_cluster_status *now = nullptr;
 	struct rk_error ignored;
 	struct delivery *d;
 	bool is_known;
@@ -420,16 +420,16 @@ report(const struct sending *s, struct rk_error *err)
 		if (!is_due(s, i))
 			continue;
 		if (d->effect == RK_CERT_STORED)
-			why = NULL;
+			why = nullptr;
 		due++;
-		done += why == NULL;
+		done += why == nullptr;
 		/* With 404, the member has no certificates. */
 		answered += (d->status != 0 && d->status != 404) ||
 			    d->effect == RK_CERT_STORED ||
 			    d->effect == RK_CERT_IN_MEMORY;
-		if (s->on_fault != NULL)
+		if (s->on_fault != nullptr)
 			s->on_fault(s->user, id, why);
-		if (s->on_effect != NULL)
+		if (s->on_effect != nullptr)
 			s->on_effect(s->user, id, d->effect, why);
 	}
 	if (answered == 0)
@@ -454,13 +454,13 @@ deliver(struct sending *s, struct rk_error *err)
 	    cert_dir_merge(s->dir, &s->lists, err) || targets_open(s, err))
 		return err->code;
 	rc = targets_find_members(s, err);
-	if (rc && s->on_effect != NULL)
+	if (rc && s->on_effect != nullptr)
 		targets_report_endpoints(s);
 	if (!rc)
 		rc = send_to_all(s, err);
 	if (!rc)
 		rc = report(s, err);
-	for (i = 0; s->to != NULL && i < s->status->count; i++)
+	for (i = 0; s->to != nullptr && i < s->status->count; i++)
 		side_call_close(&s->to[i].call);
 	for (i = 0; i < CLIENT_ENDPOINTS; i++)
 		side_call_close(&s->endpoints[i]);

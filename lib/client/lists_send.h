@@ -26,7 +26,7 @@ struct delivery {
 struct sending {
 	const char *dir;
 	const struct rk_client_options *options;
-	const struct rk_client_config *config; /* May be NULL. */
+	const struct rk_client_config *config; /* May be null. */
 	unsigned flags;
 	/* One of these is set, or none. */
 	void (*on_fault)(void *user, rk_id member, const char *fault);
@@ -51,11 +51,12 @@ struct sending {
 /* ---- lists_targets.c ---- */
 
 /* Open `s->c`. */
-RK_CHECKED enum rk_code targets_open(struct sending *s, struct rk_error *err);
+[[nodiscard]] enum rk_code targets_open(struct sending *s,
+					struct rk_error *err);
 
 /* Get `s->status`. This may replace `s->c`. */
-RK_CHECKED enum rk_code targets_find_members(struct sending *s,
-					     struct rk_error *err);
+[[nodiscard]] enum rk_code targets_find_members(struct sending *s,
+						struct rk_error *err);
 
 /* After targets_find_members() has failed, tell whether there may be members
  * all the same. */

@@ -20,7 +20,7 @@ begins_with(const char *text, const char *prefix)
 enum rk_code
 targets_open(struct sending *s, struct rk_error *err)
 {
-	struct rk_client *client = NULL;
+	struct rk_client *client = nullptr;
 	struct trust *trust;
 
 	if (client_open(s->options, true, &client, err) ||
@@ -71,7 +71,7 @@ is_local(const char *url)
 static bool
 find_by_gateway(struct sending *s)
 {
-	struct rk_cluster_status *status = NULL;
+	struct rk_cluster_status *status = nullptr;
 	struct rk_error *why = &s->gateway_error;
 	enum use use = USE_UNKNOWN;
 	struct rk_client *client;
@@ -79,7 +79,7 @@ find_by_gateway(struct sending *s)
 	struct client *c;
 	size_t i;
 
-	if (s->config == NULL || client_open_config(s->config, &client, why))
+	if (s->config == nullptr || client_open_config(s->config, &client, why))
 		return false;
 	c = client_of(client);
 	for (i = 0; i < c->endpoint_count; i++)

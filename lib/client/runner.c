@@ -14,14 +14,14 @@ struct runner {
 	struct runner_pool *pool;
 	pthread_t thread;
 	sem_t begun, finished;  /* Each is posted once for a call of `run`. */
-	void (*run)(void *arg); /* NULL: the thread is to end. */
+	void (*run)(void *arg); /* Null: the thread is to end. */
 	void *arg;
 	bool is_detached;
 };
 
 struct runner_pool {
 	atomic_size_t ref_count;
-	_Atomic(struct runner *) idle[LIMIT_IDLE_THREADS]; /* NULL: free. */
+	_Atomic(struct runner *) idle[LIMIT_IDLE_THREADS]; /* Null: free. */
 };
 
 static void
@@ -44,7 +44,7 @@ serve(void *user)
 {
 	struct runner *const r = user;
 
-	for (await(&r->begun); r->run != NULL; await(&r->begun)) {
+	for (await(&r->begun); r->run != nullptr; await(&r->begun)) {
 		r->run(r->arg);
 		if (r->is_detached) {
 			runner_free(r);
@@ -52,7 +52,7 @@ serve(void *user)
 		}
 		sem_post(&r->finished);
 	}
-	return NULL;
+	return nullptr;
 }
 
 static struct runner *
@@ -66,27 +66,28 @@ runner_new(struct runner_pool *pool, struct rk_error *err)
 	if (thread_start(&r->thread, serve, r, err) == RK_OK)
 		return r;
 	runner_free(r);
-	return NULL;
+	return nullptr;
 }
 
 static void
 end_idle(struct runner *r)
 {
-	r->run = NULL;
+	r->run = nullptr;
 	sem_post(&r->begun);
-	pthread_join(r->thread, NULL);
+	pthread_join(r->thread, nullptr);
 	runner_free(r);
 }
 
-/* NULL: no thread is idle. */
+/* Null: no thread is idle. */
 static struct runner *
 take_idle(struct runner_pool *pool)
 {
-	struct runner *r = NULL;
+	struct runner *r = nullptr;
 	size_t i;
 
-	for (i = 0; pool != NULL && r == NULL && i < LIMIT_IDLE_THREADS; i++)
-		r = atomic_exchange(&pool->idle[i], NULL);
+	for (i = 0; pool != nullptr && r == nullptr && i < LIMIT_IDLE_THREADS;
+	     i++)
+		r = atomic_exchange(&pool->idle[i], nullptr);
 	return r;
 }
 
@@ -96,8 +97,8 @@ keep_idle(struct runner_pool *pool, struct runner *r)
 {
 	size_t i;
 
-	for (i = 0; pool != NULL && i < LIMIT_IDLE_THREADS; i++) {
-		struct runner *none = NULL;
+	for (i = 0; pool != nullptr && i < LIMIT_IDLE_THREADS; i++) {
+		struct runner *none = nullptr;
 
 		if (atomic_compare_exchange_strong(&pool->idle[i], &none, r))
 			return true;
@@ -114,7 +115,7 @@ runner_pool_new(void)
 struct runner_pool *
 runner_pool_ref(struct runner_pool *pool)
 {
-	if (pool != NULL)
+	if (pool != nullptr)
 		pool->ref_count++;
 	return pool;
 }
@@ -124,9 +125,9 @@ runner_pool_unref(struct runner_pool *pool)
 {
 	struct runner *r;
 
-	if (pool == NULL || --pool->ref_count != 0)
+	if (pool == nullptr || --pool->ref_count != 0)
 		return;
-	while ((r = take_idle(pool)) != NULL)
+	while ((r = take_idle(pool)) != nullptr)
 		end_idle(r);
 	mem_free(pool);
 }
@@ -137,9 +138,9 @@ runner_start(struct runner_pool *pool, void (*run)(void *arg), void *arg,
 {
 	struct runner *r = take_idle(pool);
 
-	if (r == NULL)
+	if (r == nullptr)
 		r = runner_new(pool, err);
-	if (r == NULL)
+	if (r == nullptr)
 		return RK_FAILED;
 	r->run = run;
 	r->arg = arg;

@@ -12,7 +12,7 @@
 struct runner;
 
 /* The idle threads. Any thread may use a pool, but a forked child must not. A
- * pool that is NULL keeps none. */
+ * pool that is null keeps none. */
 struct runner_pool;
 
 struct runner_pool *runner_pool_new(void);
@@ -23,9 +23,10 @@ void runner_pool_unref(struct runner_pool *pool);
 
 /* Call `run` on an idle thread, or on a new one as from thread_start(). `*out`
  * is set before that call. RK_FAILED: no thread can be started. */
-RK_CHECKED enum rk_code runner_start(struct runner_pool *pool,
-				     void (*run)(void *arg), void *arg,
-				     struct runner **out, struct rk_error *err);
+[[nodiscard]] enum rk_code runner_start(struct runner_pool *pool,
+					void (*run)(void *arg), void *arg,
+					struct runner **out,
+					struct rk_error *err);
 
 /* Whether the caller is the runner's thread. */
 bool runner_is_self(const struct runner *r);

@@ -16,17 +16,17 @@ on_reply(void *user, struct outbound_call *call,
 	 const struct outbound_reply *reply)
 {
 	struct side_call *s = user;
-	const char *node = NULL, *cluster = NULL;
+	const char *node = nullptr, *cluster = nullptr;
 	char leader[LIMIT_URL_BYTES];
 
-	s->call = NULL;
+	s->call = nullptr;
 	if (reply->outcome == OUTBOUND_OK) {
 		node = outbound_reply_header(call, "Raft-Node");
 		cluster = outbound_reply_header(call, "Raft-Cluster");
 	}
-	s->node = node != NULL ? strtoull(node, NULL, 10) : 0;
+	s->node = node != nullptr ? strtoull(node, nullptr, 10) : 0;
 	snprintf(s->cluster, sizeof s->cluster, "%s",
-		 cluster != NULL ? cluster : "");
+		 cluster != nullptr ? cluster : "");
 	s->status = reply->outcome == OUTBOUND_OK ? reply->status : 0;
 	s->is_refused = s->status / 100 == 4;
 	s->body.len = 0;
@@ -53,15 +53,15 @@ side_call_start(struct client *c, struct side_call *s,
 void
 side_call_await(struct client *c, const struct side_call *s)
 {
-	while (s->call != NULL)
+	while (s->call != nullptr)
 		outbound_wait(c->out, -1);
 }
 
 void
 side_call_close(struct side_call *s)
 {
-	if (s->call != NULL)
+	if (s->call != nullptr)
 		outbound_cancel(s->call);
 	bytes_close(&s->body);
-	*s = (struct side_call){.call = NULL};
+	*s = (struct side_call){};
 }

@@ -7,7 +7,7 @@
 
 /* A zeroed structure is valid. */
 struct side_call {
-	struct outbound_call *call; /* NULL: it has ended. */
+	struct outbound_call *call; /* Null: it has ended. */
 	int status;                 /* 0: no reply. */
 	bool is_refused;            /* The status is 4xx. */
 	rk_id node;                 /* Who has replied; 0: no member. */

@@ -17,7 +17,7 @@ void
 durable_close(struct durable *d)
 {
 	mem_free(d->writes);
-	*d = (struct durable){.writes = NULL};
+	*d = (struct durable){};
 }
 
 uint64_t

@@ -57,7 +57,7 @@ static const char *const name[] = {
 	[ROLE_SHUTDOWN] = "shutdown",
 };
 
-_Static_assert(LEN(name) == ROLE_SHUTDOWN + 1, "name every role");
+static_assert(LEN(name) == ROLE_SHUTDOWN + 1, "name every role");
 
 /* may_become[from][to]: the allowed transitions. */
 static const bool may_become[6][6] = {
@@ -253,7 +253,7 @@ campaign(struct core *c, enum campaign kind)
 
 	assert(state_is_voter(c));
 	c->leader = 0;
-	c->ballot = (struct ballot){.count = 0};
+	c->ballot = (struct ballot){};
 	c->campaign_request = c->last_request + 1;
 	if (kind == CAMPAIGN_PRE) {
 		election_become(c, ROLE_PRE_CANDIDATE);

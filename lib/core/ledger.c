@@ -17,7 +17,7 @@ ledger_init(struct ledger *l, struct log_end compacted,
 {
 	assert(base->index <= compacted.index);
 	*l = (struct ledger){.compacted = compacted, .last = compacted.index};
-	l->configurations = mem_grow(NULL, &l->configuration_cap, 1,
+	l->configurations = mem_grow(nullptr, &l->configuration_cap, 1,
 				     sizeof l->configurations[0]);
 	l->configurations[0] = *base;
 	l->configuration_count = 1;
@@ -29,7 +29,7 @@ ledger_close(struct ledger *l)
 	mem_free(l->runs);
 	mem_free(l->sizes);
 	mem_free(l->configurations);
-	*l = (struct ledger){.runs = NULL};
+	*l = (struct ledger){};
 }
 
 static void
@@ -55,7 +55,7 @@ ledger_append(struct ledger *l, rk_term term, uint64_t count,
 	add_run(l, l->last + 1, term);
 	l->sizes = mem_grow(l->sizes, &l->size_cap, end + (size_t)count,
 			    sizeof l->sizes[0]);
-	if (sizes != NULL)
+	if (sizes != nullptr)
 		memcpy(l->sizes + end, sizes, bytes);
 	else
 		memset(l->sizes + end, 0, bytes);
@@ -252,7 +252,7 @@ ledger_sizes(const struct ledger *l, rk_index index)
 {
 	assert(index > l->compacted.index);
 	if (index > l->last)
-		return NULL;
+		return nullptr;
 	return l->sizes + l->size_begin +
 	       (size_t)(index - l->compacted.index - 1);
 }
@@ -268,7 +268,7 @@ ledger_bytes(const struct ledger *l, rk_index from, rk_index to)
 		return 0;
 	assert(to <= l->last + 1);
 	sizes = ledger_sizes(l, from);
-	assert(sizes != NULL);
+	assert(sizes != nullptr);
 	for (i = 0; i < to - from; i++)
 		bytes += sizes[i];
 	return bytes;
@@ -299,7 +299,7 @@ ledger_fit(const struct ledger *l, rk_index from, rk_index to,
 
 	assert(from <= to);
 	assert(to <= l->last + 1);
-	assert(sizes != NULL || from == to);
+	assert(sizes != nullptr || from == to);
 	*bytes = 0;
 	for (i = 0; i < to - from; i++) {
 		if (i > 0 && *bytes + sizes[i] > max_bytes)
@@ -361,7 +361,7 @@ ledger_configurations(const struct ledger *l, rk_index from, rk_index to,
 	while (l->configurations[begin - 1].index >= from)
 		begin--;
 	*count = end - begin;
-	return *count > 0 ? l->configurations + begin : NULL;
+	return *count > 0 ? l->configurations + begin : nullptr;
 }
 
 static void

@@ -40,7 +40,7 @@ void ledger_init(struct ledger *l, struct log_end compacted,
 void ledger_close(struct ledger *l);
 
 /* Append `count` entries of `term`, which must not be below the last term.
- * `sizes` NULL: all sizes are 0. */
+ * `sizes` null: all sizes are 0. */
 void ledger_append(struct ledger *l, rk_term term, uint64_t count,
 		   const uint32_t *sizes);
 
@@ -78,7 +78,7 @@ rk_index ledger_run_start(const struct ledger *l, rk_index index);
 rk_index ledger_last_of_term(const struct ledger *l, rk_index index,
 			     rk_term term);
 
-/* The sizes of the entries starting at `index`; NULL past the end. */
+/* The sizes of the entries starting at `index`; null past the end. */
 const uint32_t *ledger_sizes(const struct ledger *l, rk_index index);
 
 /* Total size of the entries [from, to). */

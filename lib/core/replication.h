@@ -11,7 +11,7 @@
 /* The leader state that a stream needs. */
 struct stream_view replication_view(const struct core *c);
 
-/* The stream to `target`; NULL if there is none. */
+/* The stream to `target`; null if there is none. */
 struct stream *replication_find(struct core *c, rk_id target);
 
 /* Start and end streams after a membership change. A removed member keeps its

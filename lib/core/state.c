@@ -16,7 +16,7 @@ effects_send(struct effect_buffer *b)
 	b->sends = mem_grow(b->sends, &b->send_cap, b->send_count + 1,
 			    sizeof b->sends[0]);
 	slot = &b->sends[b->send_count++];
-	*slot = (struct effect_send){.gate = 0};
+	*slot = (struct effect_send){};
 	return slot;
 }
 
@@ -99,16 +99,16 @@ state_append_own(struct core *c, enum rk_entry_type type,
 	rk_index index = c->ledger.last + 1;
 
 	assert(type != RK_ENTRY_DATA);
-	assert((type == RK_ENTRY_CONFIGURATION) == (configuration != NULL));
+	assert((type == RK_ENTRY_CONFIGURATION) == (configuration != nullptr));
 	assert(persist->append_from == persist->append_to);
-	ledger_append(&c->ledger, c->hard_state.term, 1, NULL);
+	ledger_append(&c->ledger, c->hard_state.term, 1, nullptr);
 	state_write(c);
 	durable_add_entries(&c->durable, index);
 	persist->append_from = index;
 	persist->append_to = index + 1;
 	persist->append_term = c->hard_state.term;
 	persist->append_type = type;
-	if (configuration != NULL) {
+	if (configuration != nullptr) {
 		struct configuration_at at = {index, *configuration};
 
 		ledger_append_configuration(&c->ledger, &at);

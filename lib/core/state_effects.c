@@ -15,13 +15,13 @@ effects_close(struct effect_buffer *b)
 	mem_free(b->snapshots);
 	mem_free(b->rates);
 	mem_free(b->runs);
-	*b = (struct effect_buffer){.sends = NULL};
+	*b = (struct effect_buffer){};
 }
 
 void
 effects_begin(struct effect_buffer *b)
 {
-	b->now = (struct effects){.send = NULL};
+	b->now = (struct effects){};
 	b->send_count = 0;
 	b->result_count = 0;
 	b->read_count = 0;

@@ -6,7 +6,6 @@
 #ifndef CORE_TYPES_H
 #define CORE_TYPES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

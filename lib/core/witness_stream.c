@@ -188,8 +188,8 @@ witness_stream_pump(struct core *c)
 		c->lead.streams[i].witness.is_spared = false;
 		c->lead.streams[i].witness.skip_to = 0;
 	}
-	if (w == NULL) {
-		*p = (struct sparing){.is_on = false};
+	if (w == nullptr) {
+		*p = (struct sparing){};
 		return;
 	}
 	d = survey(c);

@@ -12,7 +12,7 @@ author_pattern_check(const char *pattern, struct rk_error *err)
 {
 	size_t len;
 
-	if (pattern == NULL)
+	if (pattern == nullptr)
 		return RK_OK;
 	len = strlen(pattern);
 	if (!line_author_is_valid(
@@ -32,7 +32,7 @@ author_pattern_has(const char *pattern, struct slice author)
 {
 	size_t len;
 
-	if (pattern == NULL)
+	if (pattern == nullptr)
 		return true;
 	len = strcspn(pattern, "*");
 	if (author.len == 0 || author.len < len ||

@@ -9,11 +9,11 @@
 #include "base/bytes.h"
 #include "raftkit.h"
 
-/* RK_USAGE says why no author can match. NULL is valid. */
-RK_CHECKED enum rk_code author_pattern_check(const char *pattern,
-					     struct rk_error *err);
+/* RK_USAGE says why no author can match. Null is valid. */
+[[nodiscard]] enum rk_code author_pattern_check(const char *pattern,
+						struct rk_error *err);
 
-/* An empty `author` means none, which only the pattern NULL matches. */
+/* An empty `author` means none, which only the pattern null matches. */
 bool author_pattern_has(const char *pattern, struct slice author);
 
 #endif /* ENTRY_AUTHOR_PATTERN_H */

@@ -21,7 +21,7 @@ void
 erased_close(struct erased_list *list)
 {
 	mem_free(list->items);
-	*list = (struct erased_list){.count = 0};
+	*list = (struct erased_list){};
 }
 
 /* The position of this entry in the list, or where to insert it. */
@@ -68,7 +68,7 @@ erased_find(const struct erased_list *list, uint64_t index)
 
 	return at < list->count && list->items[at].index == index
 		       ? &list->items[at]
-		       : NULL;
+		       : nullptr;
 }
 
 uint64_t
@@ -87,7 +87,7 @@ erased_locate(struct slice text, const struct line *line, struct erased *e)
 		return false;
 	/* The type precedes anything that a client sent. */
 	at = memmem(text.data, text.len, type, sizeof type - 1);
-	assert(at != NULL);
+	assert(at != nullptr);
 	at += sizeof type - 1;
 	*e = (struct erased){
 		.index = line->index,
@@ -167,16 +167,16 @@ encode(const struct erased_list *list, bool with_private, struct bytes *out)
 			e->index, e->offset, e->type,   e->data,
 			e->len,   e->base64, e->crc32c, e->since};
 
-		json_put_open(out, NULL, '[');
+		json_put_open(out, nullptr, '[');
 		for (k = 0; k < FIELDS; k++) {
 			if (k == FIELD_CRC32C && !e->is_crc32c_public)
 				bytes_append_text(out, ",null");
 			else
-				json_put_u64(out, NULL, fields[k]);
+				json_put_u64(out, nullptr, fields[k]);
 		}
 		if (with_private && !e->is_crc32c_public) {
 			assert(e->has_crc32c);
-			json_put_u64(out, NULL, e->crc32c);
+			json_put_u64(out, nullptr, e->crc32c);
 		}
 		bytes_append_char(out, ']');
 	}
@@ -199,7 +199,7 @@ bool
 erased_has_private(const struct bytes *encoded)
 {
 	return encoded->len > 0 &&
-	       memmem(encoded->data, encoded->len, "null", 4) != NULL;
+	       memmem(encoded->data, encoded->len, "null", 4) != nullptr;
 }
 
 static bool
@@ -208,7 +208,7 @@ decode_one(const json_t *array, struct erased *e)
 	const bool is_public =
 		!json_is_null(json_array_get(array, FIELD_CRC32C));
 	const size_t count = json_array_size(array);
-	uint64_t fields[FIELDS + 1] = {0};
+	uint64_t fields[FIELDS + 1] = {};
 	const json_t *value;
 	uint64_t crc;
 	size_t i;

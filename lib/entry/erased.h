@@ -74,9 +74,9 @@ uint64_t erased_end(const struct erased *e);
  * RK_CORRUPT if an item is malformed. */
 void erased_encode(const struct erased_list *list, struct bytes *out);
 void erased_encode_private(const struct erased_list *list, struct bytes *out);
-RK_CHECKED enum rk_code erased_decode(const json_t *array,
-				      struct erased_list *list,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code erased_decode(const json_t *array,
+					 struct erased_list *list,
+					 struct rk_error *err);
 
 /* Whether an encoded list has an item whose `crc32c` is not public. Programs
  * that do not know VERSION_ERASES cannot parse it. */

@@ -16,7 +16,7 @@ add_data(struct json_lines *j, const json_t *root, struct rk_error *err)
 	const char *base64;
 	struct slice data;
 
-	if (json_object_get(root, "data_base64") == NULL) {
+	if (json_object_get(root, "data_base64") == nullptr) {
 		j->lacks_data =
 			json_get_data(root, "data", &data, err) != RK_OK;
 		if (j->lacks_data)
@@ -36,9 +36,9 @@ json_lines_is_deletion(const json_t *line)
 	const char *type = json_string_value(json_object_get(line, "type"));
 
 	/* With data, the type is the user's own. */
-	return type != NULL && strcmp(type, "delete") == 0 &&
+	return type != nullptr && strcmp(type, "delete") == 0 &&
 	       json_string_length(json_object_get(line, "data")) == 0 &&
-	       json_object_get(line, "data_base64") == NULL;
+	       json_object_get(line, "data_base64") == nullptr;
 }
 
 static bool
@@ -46,7 +46,7 @@ has_field(const json_t *line, const char *name)
 {
 	const json_t *value = json_object_get(line, name);
 
-	return value != NULL && !json_is_null(value);
+	return value != nullptr && !json_is_null(value);
 }
 
 /* A field that raft-dump -J prints. `has_key`: the line has a key, and that
@@ -65,7 +65,7 @@ find_stray_of_dump(const json_t *line, bool has_key)
 		return &key;
 	if (!has_key && json_lines_is_deletion(line))
 		return &type;
-	return has_field(line, lease.name) ? &lease : NULL;
+	return has_field(line, lease.name) ? &lease : nullptr;
 }
 
 /* A field that asks for what only a whole request can have. */
@@ -87,27 +87,27 @@ find_stray_option(const json_t *line)
 		if (has_field(line, options[i].name))
 			return &options[i];
 	}
-	return NULL;
+	return nullptr;
 }
 
 static enum rk_code
 add_entry(struct json_lines *j, const json_t *root, struct rk_error *err)
 {
 	const bool has_key =
-		j->has_keys && json_object_get(root, "key") != NULL;
+		j->has_keys && json_object_get(root, "key") != nullptr;
 	const bool deletes = has_key && json_lines_is_deletion(root);
 	const size_t before = j->data.len;
-	struct slice key = {.len = 0};
+	struct slice key = {};
 
 	if (!deletes && add_data(j, root, err))
 		return err->code;
 	if (has_key && (json_get_data(root, "key", &key, err) ||
 			key_check(key.data, key.len, err)))
 		return error_hint(err, "correct the key, or leave it out");
-	if (j->option.field == NULL)
+	if (j->option.field == nullptr)
 		j->option =
 			(struct json_find){find_stray_option(root), j->number};
-	if (j->of_dump.field == NULL)
+	if (j->of_dump.field == nullptr)
 		j->of_dump = (struct json_find){
 			find_stray_of_dump(root, has_key), j->number};
 	bytes_append(&j->keys, key.data, key.len);
@@ -122,7 +122,7 @@ add_entry(struct json_lines *j, const json_t *root, struct rk_error *err)
 static bool
 decode_line(struct json_lines *j, struct slice text)
 {
-	json_auto_t *root = NULL;
+	json_auto_t *root = nullptr;
 
 	if (json_read_few(text, LIMIT_LINE_BYTES, LIMIT_LINE_VALUES, &root,
 			  &j->error) ||
@@ -148,9 +148,9 @@ take_line(struct slice *text)
 {
 	const uint8_t *newline = memchr(text->data, '\n', text->len);
 	const struct slice line = {
-		text->data,
-		newline != NULL ? (size_t)(newline - text->data) : text->len};
-	const size_t taken = line.len + (newline != NULL);
+		text->data, newline != nullptr ? (size_t)(newline - text->data)
+					       : text->len};
+	const size_t taken = line.len + (newline != nullptr);
 
 	*text = (struct slice){text->data + taken, text->len - taken};
 	return line;

@@ -23,7 +23,7 @@ struct json_stray {
 
 /* The first line with such a field. */
 struct json_find {
-	const struct json_stray *field; /* NULL: there is none. */
+	const struct json_stray *field; /* Null: there is none. */
 	uint64_t number;
 };
 

@@ -34,7 +34,7 @@ skip_allowed(const uint8_t *key, size_t len)
 	return i;
 }
 
-/* Why these bytes are invalid in a key or a key prefix; or NULL. */
+/* Why these bytes are invalid in a key or a key prefix; or null. */
 static const char *
 find_bad_byte(const uint8_t *key, size_t len)
 {
@@ -50,7 +50,7 @@ find_bad_byte(const uint8_t *key, size_t len)
 			return "it has a *";
 	}
 	return from + line_text_prefix(key + from, len - from) == len
-		       ? NULL
+		       ? nullptr
 		       : "it is not UTF-8";
 }
 
@@ -63,14 +63,14 @@ find_bad_component(const char *key, size_t len)
 
 	for (;; key = slash + 1) {
 		slash = memchr(key, '/', (size_t)(end - key));
-		part = (size_t)((slash != NULL ? slash : end) - key);
+		part = (size_t)((slash != nullptr ? slash : end) - key);
 		if (part == 0)
 			return "a part of it is empty";
 		if (key[0] == '.' &&
 		    (part == 1 || (part == 2 && key[1] == '.')))
 			return "a part of it is . or ..";
-		if (slash == NULL)
-			return NULL;
+		if (slash == nullptr)
+			return nullptr;
 	}
 }
 
@@ -82,13 +82,13 @@ find_fault(const void *key, size_t len)
 	if (len == 0)
 		return "it is empty";
 	fault = find_bad_byte(key, len);
-	return fault != NULL ? fault : find_bad_component(key, len);
+	return fault != nullptr ? fault : find_bad_component(key, len);
 }
 
 bool
 key_is_valid(const void *key, size_t len)
 {
-	return find_fault(key, len) == NULL;
+	return find_fault(key, len) == nullptr;
 }
 
 bool
@@ -111,7 +111,7 @@ key_check(const void *key, size_t len, struct rk_error *err)
 {
 	const char *fault = find_fault(key, len);
 
-	return fault == NULL ? RK_OK : invalid_key(key, len, fault, err);
+	return fault == nullptr ? RK_OK : invalid_key(key, len, fault, err);
 }
 
 static bool
@@ -136,7 +136,7 @@ key_pattern_read(struct key_pattern *p, const char *text, struct rk_error *err)
 		len--;
 	fault = p->is_prefix ? find_bad_byte((const uint8_t *)text, len)
 			     : find_fault(text, len);
-	if (fault != NULL)
+	if (fault != nullptr)
 		return invalid_key(text, len, fault, err);
 	memcpy(p->text, text, len);
 	p->text[len] = '\0';
@@ -157,7 +157,7 @@ key_pattern_read_glob(struct key_pattern *p, const char *text,
 
 	if (!is_glob(text))
 		return key_pattern_read(p, text, err);
-	if (strstr(text, "**") != NULL)
+	if (strstr(text, "**") != nullptr)
 		return error_set(err, RK_USAGE,
 				 "a pattern of keys cannot have **: write one "
 				 "* for each part, or a final * for any depth");
@@ -165,7 +165,7 @@ key_pattern_read_glob(struct key_pattern *p, const char *text,
 	for (i = 0; i < len && i < sizeof example; i++)
 		example[i] = text[i] == '*' ? 'x' : text[i];
 	fault = find_fault(example, i);
-	if (fault != NULL)
+	if (fault != nullptr)
 		return invalid_key(text, len, fault, err);
 	*p = (struct key_pattern){.len = prefix_len, .is_prefix = true};
 	memcpy(p->text, text, prefix_len);
@@ -178,7 +178,7 @@ key_pattern_read_glob(struct key_pattern *p, const char *text,
 static bool
 glob_matches(const char *glob, const char *text, size_t len)
 {
-	const char *after_star = NULL;
+	const char *after_star = nullptr;
 	size_t at = 0, star_end = 0;
 
 	while (*glob != '\0' || at < len) {
@@ -190,7 +190,7 @@ glob_matches(const char *glob, const char *text, size_t len)
 		} else if (*glob != '\0' && at < len && *glob == text[at]) {
 			glob++;
 			at++;
-		} else if (after_star != NULL && star_end < len &&
+		} else if (after_star != nullptr && star_end < len &&
 			   text[star_end] != '/') {
 			glob = after_star;
 			at = ++star_end;

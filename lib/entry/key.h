@@ -27,8 +27,8 @@ bool key_is_of_members(const void *key, size_t len);
 bool key_is_valid(const void *key, size_t len);
 
 /* RK_USAGE unless key_is_valid(); the error says what is wrong. */
-RK_CHECKED enum rk_code key_check(const void *key, size_t len,
-				  struct rk_error *err);
+[[nodiscard]] enum rk_code key_check(const void *key, size_t len,
+				     struct rk_error *err);
 
 /* A single key, or a prefix followed by `*`. A bare `*` matches all keys except
  * the reserved ones.
@@ -45,13 +45,13 @@ struct key_pattern {
 };
 
 /* RK_USAGE unless `text` is a key, or a prefix and `*`. */
-RK_CHECKED enum rk_code
+[[nodiscard]] enum rk_code
 key_pattern_read(struct key_pattern *p, const char *text, struct rk_error *err);
 
 /* Like key_pattern_read(), but accepts a glob, too. */
-RK_CHECKED enum rk_code key_pattern_read_glob(struct key_pattern *p,
-					      const char *text,
-					      struct rk_error *err);
+[[nodiscard]] enum rk_code key_pattern_read_glob(struct key_pattern *p,
+						 const char *text,
+						 struct rk_error *err);
 
 /* Like key_pattern_has(), but ignores `rest`. */
 bool key_pattern_may_have(const struct key_pattern *p, const void *key,

@@ -14,7 +14,7 @@ void
 key_list_close(struct key_list *list)
 {
 	mem_free(list->entries);
-	*list = (struct key_list){.count = 0};
+	*list = (struct key_list){};
 }
 
 /* Sift the entry `i` down to its position in the heap. */

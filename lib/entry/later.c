@@ -52,7 +52,7 @@ later_parse(struct slice key, struct later *l)
 	end = p + key.len;
 	p += PREFIX_BYTES;
 	slash = memchr(p, '/', (size_t)(end - p));
-	if (slash == NULL || *p == '0' || end - slash <= TIME_BYTES ||
+	if (slash == nullptr || *p == '0' || end - slash <= TIME_BYTES ||
 	    !bytes_parse_u64(p, (size_t)(slash - p), LIMIT_NUMBER, &l->index) ||
 	    !timestamp_parse(slash + 1, TIME_BYTES, &l->due_ms))
 		return false;

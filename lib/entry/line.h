@@ -46,7 +46,7 @@ struct line {
 	enum rk_entry_type type;
 	uint64_t time_ms;
 	struct slice by;     /* The author; empty: none. */
-	const char *session; /* Not NUL-terminated; NULL if none. */
+	const char *session; /* Not NUL-terminated; null if none. */
 	size_t session_len;
 	uint64_t seq;
 	struct slice key;  /* Encoded like `data`; empty: none. */
@@ -75,7 +75,7 @@ struct line_keyed {
 	rk_index was;     /* 0: not a copy. */
 	struct slice by;  /* Empty: none. */
 };
-/* Like line_encode(), with the fields of `keyed`, which may be NULL. */
+/* Like line_encode(), with the fields of `keyed`, which may be null. */
 void line_encode_keyed(struct bytes *out, const struct rk_entry *entry,
 		       const struct line_keyed *keyed);
 

@@ -69,7 +69,7 @@ line_find_time(const uint8_t *text, size_t len, uint64_t *time_ms)
 	static const char key[] = "\"time\":\"";
 	const char *time = memmem(text, len, key, sizeof key - 1);
 
-	if (time == NULL)
+	if (time == nullptr)
 		return false;
 	time += sizeof key - 1;
 	len -= (size_t)(time - (const char *)text);
@@ -82,8 +82,8 @@ line_may_repeat(struct slice lines)
 	static const char session[] = "\",\"session\":\"", was[] = ",\"was\":";
 
 	return memmem(lines.data, lines.len, session, sizeof session - 1) !=
-		       NULL ||
-	       memmem(lines.data, lines.len, was, sizeof was - 1) != NULL;
+		       nullptr ||
+	       memmem(lines.data, lines.len, was, sizeof was - 1) != nullptr;
 }
 
 uint64_t

@@ -26,7 +26,7 @@ older_copy_put_line(const struct line *original, struct slice data,
 				 .data = data.data,
 				 .len = data.len};
 
-	if (original->session != NULL) {
+	if (original->session != nullptr) {
 		memcpy(session, original->session, original->session_len);
 		entry.session = session;
 		entry.seq = original->seq;
@@ -61,7 +61,7 @@ bool
 older_copy_unpack(const struct line *copy, struct bytes *text,
 		  struct line *original)
 {
-	struct bytes data = {0};
+	struct bytes data = {};
 	bool is_copy;
 
 	if (copy->type != RK_ENTRY_DATA || !older_copy_has_key(copy))

@@ -7,7 +7,6 @@
 #ifndef RECORDS_AGE_H
 #define RECORDS_AGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* How far the clock that stored a time may be ahead of the one that reads it.

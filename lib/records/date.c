@@ -35,11 +35,11 @@ read_clock(const char *p, struct tm *tm, int64_t *fraction_ms)
 	if (*p != 'T' && *p != 't' && *p != ' ')
 		return p;
 	end = strptime(p + 1, "%H:%M:%S", tm);
-	if (end != NULL)
+	if (end != nullptr)
 		return date_read_fraction(end, fraction_ms);
 	tm->tm_sec = 0;
 	end = strptime(p + 1, "%H:%M", tm);
-	return end != NULL ? end : p;
+	return end != nullptr ? end : p;
 }
 
 /* The forms that a zone's offset may have. */
@@ -103,7 +103,7 @@ read_date(const char *text, bool is_query, struct date *date)
 	const char *clock, *zone;
 
 	clock = strptime(text, is_short ? "%Y%m%d" : "%Y-%m-%d", &tm);
-	if (clock == NULL)
+	if (clock == nullptr)
 		return false;
 	zone = read_clock(clock, &tm, &fraction_ms);
 	days = days_before(tm.tm_year + 1900, tm.tm_mon) + tm.tm_mday - 1;

@@ -4,7 +4,6 @@
 #ifndef RECORDS_DISK_MARGIN_H
 #define RECORDS_DISK_MARGIN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* For a disk of this size, as df(1) counts it. */

@@ -42,7 +42,7 @@ folder_between(struct rk_data key, const char *begin, const char *end)
 	    memchr(text + from, '/', key.len - from) !=
 		    text + key.len - end_len ||
 	    memcmp(text + key.len - end_len, end, end_len) != 0)
-		return (struct rk_data){.len = 0};
+		return (struct rk_data){};
 	return (struct rk_data){text + from, key.len - from - end_len + 1};
 }
 

@@ -10,7 +10,7 @@
 void
 own_session_next(struct own_session *s, void (*make_id)(char id[17]))
 {
-	struct timespec now = {.tv_sec = 0};
+	struct timespec now = {};
 
 	clock_gettime(CLOCK_BOOTTIME, &now);
 	/* The cluster takes an unknown session for expired unless it begins

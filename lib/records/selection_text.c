@@ -13,7 +13,7 @@
 void
 selection_text_format(char *text, size_t size, const char *pattern)
 {
-	if (pattern != NULL)
+	if (pattern != nullptr)
 		snprintf(text, size, OPTION "%s", pattern);
 	else
 		snprintf(text, size, ALL);
@@ -24,7 +24,7 @@ selection_text_parse(struct rk_data text, struct rk_data *pattern)
 {
 	const size_t skip = strlen(OPTION);
 
-	*pattern = (struct rk_data){NULL, 0};
+	*pattern = (struct rk_data){nullptr, 0};
 	if (text.len <= skip || memcmp(text.data, OPTION, skip) != 0)
 		return text.len == strlen(ALL) &&
 		       memcmp(text.data, ALL, text.len) == 0;
@@ -36,5 +36,5 @@ selection_text_parse(struct rk_data text, struct rk_data *pattern)
 bool
 selection_takes_set_aside(const char *pattern)
 {
-	return pattern != NULL && strstr(pattern, KEY_FAILED) != NULL;
+	return pattern != nullptr && strstr(pattern, KEY_FAILED) != nullptr;
 }

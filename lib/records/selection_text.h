@@ -8,14 +8,14 @@
 
 #include "raftkit.h"
 
-/* Write the text for `pattern`; NULL: all entries. */
+/* Write the text for `pattern`; null: all entries. */
 void selection_text_format(char *text, size_t size, const char *pattern);
 
 /* False: the text is malformed. `pattern` points into the text; its `data` are
- * NULL for all entries. */
+ * null for all entries. */
 bool selection_text_parse(struct rk_data text, struct rk_data *pattern);
 
-/* Whether a group with this pattern, or NULL, gets the entries that other
+/* Whether a group with this pattern, or null, gets the entries that other
  * groups have set aside. Usually it has got their originals: two groups would
  * pass an entry that fails in both back and forth for ever. */
 bool selection_takes_set_aside(const char *pattern);

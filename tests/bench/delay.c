@@ -12,7 +12,6 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/tcp.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -60,7 +59,7 @@ struct proxy {
 	size_t door_count;
 };
 
-_Noreturn static void
+[[noreturn]] static void
 die(const char *what)
 {
 	fprintf(stderr, "bench-delay: %s: %s\n", what, strerror(errno));
@@ -110,7 +109,7 @@ add_way(struct proxy *p, int from, int to, uint64_t extra_ns)
 {
 	struct way *w = calloc(1, sizeof *w);
 
-	if (w == NULL)
+	if (w == nullptr)
 		die("memory");
 	w->from = from;
 	w->to = to;
@@ -125,7 +124,7 @@ static void
 take(struct proxy *p, const struct door *d)
 {
 	struct sockaddr_in at = address(d->target);
-	int near = accept4(d->fd, NULL, NULL, SOCK_CLOEXEC);
+	int near = accept4(d->fd, nullptr, nullptr, SOCK_CLOEXEC);
 	int far = stream_socket(), on = 1;
 
 	if (near < 0)
@@ -146,7 +145,7 @@ hear(struct proxy *p, struct way *w)
 	struct piece *piece = malloc(sizeof *piece + PIECE);
 	ssize_t n;
 
-	if (piece == NULL)
+	if (piece == nullptr)
 		die("memory");
 	n = recv(w->from, piece->data, PIECE, MSG_DONTWAIT);
 	if (n < 0 && errno == EAGAIN) {
@@ -159,7 +158,7 @@ hear(struct proxy *p, struct way *w)
 	*w->last = piece;
 	w->last = &piece->next;
 	if (n <= 0)
-		epoll_ctl(p->epoll, EPOLL_CTL_DEL, w->from, NULL);
+		epoll_ctl(p->epoll, EPOLL_CTL_DEL, w->from, nullptr);
 }
 
 /* Send a piece on; false while the other side takes no more. */
@@ -189,15 +188,15 @@ say_due(struct proxy *p)
 	struct piece *piece;
 	struct way *w;
 
-	for (w = p->ways; w != NULL; w = w->next) {
-		while ((piece = w->first) != NULL && piece->due_ns <= now &&
+	for (w = p->ways; w != nullptr; w = w->next) {
+		while ((piece = w->first) != nullptr && piece->due_ns <= now &&
 		       say(w, piece)) {
 			w->first = piece->next;
-			if (w->first == NULL)
+			if (w->first == nullptr)
 				w->last = &w->first;
 			free(piece);
 		}
-		if (w->first == NULL)
+		if (w->first == nullptr)
 			continue;
 		if (w->first->due_ns <= now)
 			wait = wait < 1000000 ? wait : 1000000;
@@ -211,10 +210,10 @@ static void
 add_door(struct proxy *p, const char *port, const char *target)
 {
 	struct door *d = &p->doors[p->door_count++];
-	struct sockaddr_in at = address((uint16_t)strtoul(port, NULL, 10));
+	struct sockaddr_in at = address((uint16_t)strtoul(port, nullptr, 10));
 
 	d->fd = stream_socket();
-	d->target = (uint16_t)strtoul(target, NULL, 10);
+	d->target = (uint16_t)strtoul(target, nullptr, 10);
 	if (bind(d->fd, (const struct sockaddr *)&at, sizeof at) < 0 ||
 	    listen(d->fd, SOMAXCONN) < 0)
 		die(port);
@@ -240,7 +239,7 @@ main(int argc, char **argv)
 				"PORT TARGET [PORT TARGET]...\n");
 		return 2;
 	}
-	p.delay_ns = strtoull(argv[1], NULL, 10) * 1000000;
+	p.delay_ns = strtoull(argv[1], nullptr, 10) * 1000000;
 	p.connect_ns = slow_connect ? 2 * p.delay_ns : 0;
 	for (i = 2; i < argc; i += 2)
 		add_door(&p, argv[i], argv[i + 1]);
@@ -248,7 +247,7 @@ main(int argc, char **argv)
 		wait_ns = say_due(&p);
 		wait = (struct timespec){(time_t)(wait_ns / 1000000000),
 					 (long)(wait_ns % 1000000000)};
-		count = epoll_pwait2(p.epoll, events, EVENTS, &wait, NULL);
+		count = epoll_pwait2(p.epoll, events, EVENTS, &wait, nullptr);
 		for (i = 0; i < count; i++) {
 			struct door *d = events[i].data.ptr;
 

@@ -19,7 +19,7 @@
 
 #define PATIENCE_MS 30000
 
-_Noreturn static void
+[[noreturn]] static void
 die(const char *what, const char *why)
 {
 	fprintf(stderr, "bench-idle: %s: %s\n", what, why);
@@ -35,7 +35,7 @@ resident_bytes(const char *pid)
 
 	snprintf(path, sizeof path, "/proc/%s/statm", pid);
 	file = fopen(path, "r");
-	if (file == NULL || fscanf(file, "%*s %" SCNd64, &pages) != 1)
+	if (file == nullptr || fscanf(file, "%*s %" SCNd64, &pages) != 1)
 		die(path, "cannot be read");
 	fclose(file);
 	return pages * sysconf(_SC_PAGESIZE);
@@ -52,7 +52,7 @@ open_group(const struct load_settings *settings, const char *url)
 	if (load_target(l, 0, url, &err) != RK_OK)
 		die("connect", err.text);
 	load_run(l, PATIENCE_MS * UINT64_C(1000000), settings->clients, -1);
-	if (load_tls_denial(settings->tls) != NULL)
+	if (load_tls_denial(settings->tls) != nullptr)
 		die("connect", load_tls_denial(settings->tls)->text);
 	if (r->error_count > 0)
 		die("request", r->errors[0].name);
@@ -98,7 +98,7 @@ main(int argc, char **argv)
 					 .start_count = 1,
 					 .batch = 1,
 					 .timeout_ms = PATIENCE_MS};
-	size_t count = argc == 3 ? strtoul(argv[2], NULL, 10) : 0;
+	size_t count = argc == 3 ? strtoul(argv[2], nullptr, 10) : 0;
 	struct rk_cluster_status *status;
 	struct rk_client *client;
 	struct rk_error err;

@@ -72,7 +72,7 @@ apply(struct raft_fsm *fsm, const struct raft_buffer *entry, void **result)
 {
 	(void)fsm;
 	(void)entry;
-	*result = NULL;
+	*result = nullptr;
 	return 0;
 }
 
@@ -106,7 +106,7 @@ compare(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-_Noreturn static void
+[[noreturn]] static void
 report(struct member *m)
 {
 	double seconds = (double)(uv_hrtime() - m->start_ns) / 1e9;
@@ -195,7 +195,7 @@ address(int port, char to[32])
 	snprintf(to, 32, "127.0.0.1:%d", port);
 }
 
-_Noreturn static void
+[[noreturn]] static void
 serve(int id, const char *directory, int port, const struct load *load)
 {
 	struct member *m = calloc(1, sizeof *m);
@@ -246,7 +246,7 @@ main(int argc, char **argv)
 	int i, status = 1;
 	char *unit = "";
 
-	load.batch = argc == 7 ? (unsigned)strtoul(argv[4], NULL, 10) : 0;
+	load.batch = argc == 7 ? (unsigned)strtoul(argv[4], nullptr, 10) : 0;
 	if (argc == 7)
 		load.length_ns = (uint64_t)(strtod(argv[6], &unit) * 1e9);
 	if (load.batch == 0 || load.batch > BATCH_MOST ||
@@ -255,8 +255,8 @@ main(int argc, char **argv)
 				"BATCH BYTES LENGTH\n");
 		return 2;
 	}
-	load.clients = (unsigned)strtoul(argv[3], NULL, 10);
-	load.bytes = strtoul(argv[5], NULL, 10);
+	load.clients = (unsigned)strtoul(argv[3], nullptr, 10);
+	load.bytes = strtoul(argv[5], nullptr, 10);
 	signal(SIGPIPE, SIG_IGN);
 	for (i = 0; i < MEMBERS; i++) {
 		members[i] = fork();
@@ -269,7 +269,7 @@ main(int argc, char **argv)
 		if (members[i] != first)
 			kill(members[i], SIGKILL);
 	}
-	while (wait(NULL) > 0)
+	while (wait(nullptr) > 0)
 		continue;
 	return status == 0 ? 0 : 1;
 }

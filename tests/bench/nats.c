@@ -45,7 +45,7 @@ create(jsCtx *js)
 	config.SubjectsLen = 1;
 	config.Storage = js_FileStorage;
 	config.Replicas = 3;
-	check(js_AddStream(&info, js, &config, NULL, NULL));
+	check(js_AddStream(&info, js, &config, nullptr, nullptr));
 	puts(info->Cluster->Leader);
 }
 
@@ -56,7 +56,7 @@ write_lines(jsCtx *js)
 
 	while (fgets(line, sizeof line, stdin))
 		check(js_PublishAsync(js, SUBJECT, line,
-				      (int)strcspn(line, "\n"), NULL));
+				      (int)strcspn(line, "\n"), nullptr));
 	check(js_PublishAsyncComplete(js, &(jsPubOptions){.MaxWait = WAIT_MS}));
 }
 
@@ -70,7 +70,7 @@ read_lines(jsCtx *js, int count)
 
 	check(jsSubOptions_Init(&options));
 	options.Ordered = true;
-	check(js_SubscribeSync(&sub, js, SUBJECT, NULL, &options, NULL));
+	check(js_SubscribeSync(&sub, js, SUBJECT, nullptr, &options, nullptr));
 	check(natsSubscription_SetPendingLimits(sub, -1, -1));
 	while (count-- > 0) {
 		check(natsSubscription_NextMsg(&msg, sub, WAIT_MS));
@@ -105,7 +105,7 @@ main(int argc, char **argv)
 	else if (strcmp(argv[5], "write") == 0)
 		write_lines(js);
 	else
-		read_lines(js, (int)strtol(argv[5], NULL, 10));
+		read_lines(js, (int)strtol(argv[5], nullptr, 10));
 	/* Exit handlers could free what the library's threads still use. */
 	_Exit(fflush(stdout) != 0);
 }

@@ -19,7 +19,7 @@
 static atomic_bool is_over;
 static atomic_ulong appended;
 
-_Noreturn static void
+[[noreturn]] static void
 die(const char *why)
 {
 	fprintf(stderr, "bench-threads: %s\n", why);
@@ -44,11 +44,11 @@ work(void *queue)
 
 	memset(data, 'x', sizeof data);
 	while (!is_over) {
-		if (rk_queue_append(queue, &entry, NULL, NULL, &err))
+		if (rk_queue_append(queue, &entry, nullptr, nullptr, &err))
 			die(err.text);
 		appended++;
 	}
-	return NULL;
+	return nullptr;
 }
 
 int
@@ -65,21 +65,21 @@ main(int argc, char **argv)
 		die("usage: bench-threads THREADS DURATION");
 	if (rk_quantity_read(RK_COUNT, argv[1], &count, &err) ||
 	    rk_quantity_read(RK_DURATION, argv[2], &length_ms, &err) ||
-	    rk_client_open_env(&c, &err) || rk_queue_open(c, NULL, &q, &err))
+	    rk_client_open_env(&c, &err) || rk_queue_open(c, nullptr, &q, &err))
 		die(err.text);
 	if (count > THREADS_MAX)
 		die("too many threads");
 	start_s = now_s();
 	for (i = 0; i < count; i++) {
-		if (pthread_create(&threads[i], NULL, work, q) != 0)
+		if (pthread_create(&threads[i], nullptr, work, q) != 0)
 			die("cannot start a thread");
 	}
 	nanosleep(&(struct timespec){(time_t)(length_ms / 1000),
 				     (long)(length_ms % 1000) * 1000000},
-		  NULL);
+		  nullptr);
 	is_over = true;
 	for (i = 0; i < count; i++)
-		pthread_join(threads[i], NULL);
+		pthread_join(threads[i], nullptr);
 	printf("%.0f\n", (double)appended / (now_s() - start_s));
 	rk_queue_close(q);
 	rk_client_close(c);

@@ -333,7 +333,7 @@ changes() { # INDEX
 
 @test "parameters: a member tests for the mere presence of none that is a switch" {
 	# These have values, and their presence matters, too.
-	grep -rhoE --include='*.c' 'inbound_query\([^()]*\) [!=]= NULL' "$TOP/lib" | cut -d '"' -f 2 |
+	grep -rhoE --include='*.c' 'inbound_query\([^()]*\) [!=]= nullptr' "$TOP/lib" | cut -d '"' -f 2 |
 		sort -u >names
 	run -1 grep -vxE 'after|at|by|former|if|in|index|kept|key|seen|ttl|type|wait' names
 }

@@ -43,7 +43,7 @@ append(const char *text, const char *key, rk_index *there, struct rk_error *err)
 {
 	struct rk_data entry = {text, strlen(text)};
 	struct rk_keyed keyed = {.key = key,
-				 .only_if = key != NULL ? "0" : NULL};
+				 .only_if = key != nullptr ? "0" : nullptr};
 	struct rk_batch batch = {.entries = &entry, .count = 1, .first_seq = 1};
 	struct rk_appended done;
 	char session[17];
@@ -90,7 +90,7 @@ child_connects_anew(void)
 	int status;
 
 	if (child == 0)
-		_exit(append("child", NULL, &there, &error) != RK_OK ||
+		_exit(append("child", nullptr, &there, &error) != RK_OK ||
 		      lowest_free_descriptor() == lowest);
 	return waitpid(child, &status, 0) == child && status == 0;
 }
@@ -100,13 +100,14 @@ static void
 try_fork(void)
 {
 	atomic_int *taken =
-		mmap(NULL, LOCKS * sizeof *taken, PROT_READ | PROT_WRITE,
+		mmap(nullptr, LOCKS * sizeof *taken, PROT_READ | PROT_WRITE,
 		     MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	int status, i, wrong = 0;
 	rk_index there;
 	pid_t child;
 
-	expect(append("before", NULL, &there, &error) == RK_OK, "a connection");
+	expect(append("before", nullptr, &there, &error) == RK_OK,
+	       "a connection");
 	expect(child_connects_anew(), "a child has its own connection");
 	child = fork();
 	take_locks(taken);
@@ -118,7 +119,7 @@ try_fork(void)
 	for (i = 0; i < LOCKS; i++)
 		wrong += taken[i] != 1;
 	expect(wrong == 0, "each lock has one holder");
-	expect(append("after", NULL, &there, &error) == RK_OK,
+	expect(append("after", nullptr, &there, &error) == RK_OK,
 	       "the parent goes on");
 }
 
@@ -139,7 +140,7 @@ append_wrong_key(void)
 	struct rk_data entry = {text, strlen(text)};
 	struct rk_batch batch = {
 		.entries = &entry, .count = 1, .is_json = true};
-	struct rk_keyed keyed = {.key = NULL};
+	struct rk_keyed keyed = {};
 	struct rk_appended done;
 	int ignored = 0;
 	rk_index there;
@@ -149,7 +150,7 @@ append_wrong_key(void)
 				      &error) == RK_OK &&
 		       ignored == 1,
 	       "a wrong key is ignored");
-	rk_client_ignore_wrong_keys(client, NULL, NULL);
+	rk_client_ignore_wrong_keys(client, nullptr, nullptr);
 	entry = (struct rk_data){valid, strlen(valid)};
 	expect(rk_client_append(client, &batch, &done, &error) == RK_USAGE,
 	       "a valid key is not dropped");
@@ -164,8 +165,8 @@ ask_status(struct rk_cluster_status **status)
 	do {
 		rc = rk_client_status(client, status, &error);
 	} while (rc == RK_UNREACHABLE &&
-		 (strstr(error.text, "no answer in time") != NULL ||
-		  strstr(error.text, "timed out while connecting") != NULL));
+		 (strstr(error.text, "no answer in time") != nullptr ||
+		  strstr(error.text, "timed out while connecting") != nullptr));
 	return rc;
 }
 
@@ -173,7 +174,7 @@ static bool
 use_in_callback(void *user, const struct rk_entry *entry)
 {
 	struct rk_key_value value;
-	struct rk_cluster_status *status = NULL;
+	struct rk_cluster_status *status = nullptr;
 	rk_index there;
 	int ended;
 	pid_t child;
@@ -210,7 +211,8 @@ try_callback(void)
 	const struct rk_read last = {.last = 1};
 	rk_index there, index = 0;
 
-	expect(append("first", NULL, &there, &error) == RK_OK, "append first");
+	expect(append("first", nullptr, &there, &error) == RK_OK,
+	       "append first");
 	expect(rk_client_read(client, &last, use_in_callback, &index, &error) ==
 			       RK_OK &&
 		       index != 0,
@@ -228,7 +230,8 @@ append_when_ready(void *user)
 
 	(void)user;
 	expect(read(first[0], &byte, 1) == 1, "the first pipe can be read");
-	expect(append("inner", NULL, &there, &error) == RK_OK, "append inner");
+	expect(append("inner", nullptr, &there, &error) == RK_OK,
+	       "append inner");
 	return RK_WATCH_ON;
 }
 
@@ -250,12 +253,12 @@ try_watch(void)
 
 	expect(pipe2(first, O_NONBLOCK) == 0 && pipe2(second, O_NONBLOCK) == 0,
 	       "pipes");
-	rk_client_watch(client, first[0], append_when_ready, NULL);
-	rk_client_watch(client, second[0], read_when_ready, NULL);
+	rk_client_watch(client, first[0], append_when_ready, nullptr);
+	rk_client_watch(client, second[0], read_when_ready, nullptr);
 	for (i = 0; i < 10; i++) {
 		expect(write(first[1], "x", 1) == 1, "write");
 		expect(write(second[1], "x", 1) == 1, "write");
-		expect(append("outer", NULL, &there, &error) == RK_OK,
+		expect(append("outer", nullptr, &there, &error) == RK_OK,
 		       "append outer");
 	}
 	expect(unread == 0, "a function is called only if there are data");
@@ -278,13 +281,13 @@ try_close(void)
 	rk_index there;
 	int count = 0;
 
-	expect(append("one", NULL, &there, &error) == RK_OK, "append one");
-	expect(append("two", NULL, &there, &error) == RK_OK, "append two");
+	expect(append("one", nullptr, &there, &error) == RK_OK, "append one");
+	expect(append("two", nullptr, &there, &error) == RK_OK, "append two");
 	expect(rk_client_read(client, &all, close_client, &count, &error) ==
 		       RK_OK,
 	       "read until it was closed");
 	expect(count == 1, "nothing is read by a closed client");
-	client = NULL;
+	client = nullptr;
 }
 
 /* ---- two threads ---- */
@@ -305,13 +308,13 @@ append_some(void *user)
 	int i;
 
 	for (i = 0; i < APPENDS; i++) {
-		rc = append("x", NULL, &there, &err);
+		rc = append("x", nullptr, &there, &err);
 		if (rc == RK_OK)
 			++*(int *)user;
 		else if (!is_refused(rc, &err))
-			return err.code == RK_OK ? NULL : user;
+			return err.code == RK_OK ? nullptr : user;
 	}
-	return NULL;
+	return nullptr;
 }
 
 static bool
@@ -325,7 +328,7 @@ count_entry(void *user, const struct rk_entry *entry)
 static int
 count_log(void)
 {
-	const struct rk_read all = {.from = 0};
+	const struct rk_read all = {};
 	int count = 0;
 
 	expect(rk_client_read(client, &all, count_entry, &count, &error) ==
@@ -338,14 +341,14 @@ count_log(void)
 static void
 try_threads(void)
 {
-	int done[2] = {0}, before = count_log();
+	int done[2] = {}, before = count_log();
 	void *failed;
 	pthread_t other;
 
-	pthread_create(&other, NULL, append_some, &done[1]);
-	expect(append_some(&done[0]) == NULL, "appended or refused");
+	pthread_create(&other, nullptr, append_some, &done[1]);
+	expect(append_some(&done[0]) == nullptr, "appended or refused");
 	pthread_join(other, &failed);
-	expect(failed == NULL, "appended or refused by the other thread");
+	expect(failed == nullptr, "appended or refused by the other thread");
 	expect(done[0] + done[1] > 0, "one is not refused");
 	expect(count_log() == before + done[0] + done[1],
 	       "each is there, once");
@@ -369,9 +372,9 @@ read_log(void *user)
 	const struct rk_read last = {.last = 1};
 	struct rk_error err;
 
-	return rk_client_read(client, &last, wait_in_callback, NULL, &err) ==
+	return rk_client_read(client, &last, wait_in_callback, nullptr, &err) ==
 			       RK_OK
-		       ? NULL
+		       ? nullptr
 		       : user;
 }
 
@@ -404,7 +407,7 @@ static void
 call_all(void)
 {
 	struct rk_keyed keyed = {.key = "a"};
-	struct rk_read all = {.from = 0};
+	struct rk_read all = {};
 	struct rk_forget old = {.before = 2};
 	struct rk_cluster_status *status;
 	struct rk_member_change change;
@@ -412,7 +415,7 @@ call_all(void)
 	struct rk_snapshot snapshot;
 	struct rk_key_value value;
 	struct rk_forgotten gone;
-	struct rk_batch batch = {.count = 0};
+	struct rk_batch batch = {};
 	struct rk_appended done;
 	struct rk_recent *recent;
 	char text[RK_INVITATION];
@@ -430,8 +433,8 @@ call_all(void)
 	REFUSED(rk_client_key_renew(c, "a", 1, &there, e));
 	REFUSED(rk_client_key_get(c, "a", RK_STALE, 0, 0, &value, e));
 	REFUSED(rk_client_read(c, &all, count_entry, &n, e));
-	REFUSED(rk_client_read_keys(c, &all, NULL, count_entry, &n, e));
-	REFUSED(rk_client_fetch(c, &all, NULL, 1, 0, count_entry, &n, &there,
+	REFUSED(rk_client_read_keys(c, &all, nullptr, count_entry, &n, e));
+	REFUSED(rk_client_fetch(c, &all, nullptr, 1, 0, count_entry, &n, &there,
 				e));
 	REFUSED(rk_client_first(c, &all, &there, e));
 	REFUSED(rk_client_last(c, RK_STALE, &there, e));
@@ -444,7 +447,7 @@ call_all(void)
 	REFUSED(rk_client_status(c, &status, e));
 	REFUSED(rk_client_first_leads(c, &leads, e));
 	REFUSED(rk_client_recent(c, true, &recent, e));
-	REFUSED(rk_client_work(c, RK_STALE, NULL, NULL, e));
+	REFUSED(rk_client_work(c, RK_STALE, nullptr, nullptr, e));
 	REFUSED(rk_client_member_add(c, 9, "http://127.0.0.1:1",
 				     RK_MEMBER_LEARNER, true, &change, e));
 	REFUSED(rk_client_member_promote(c, 1, true, &change, e));
@@ -454,13 +457,13 @@ call_all(void)
 	REFUSED(rk_client_forget(c, &old, &gone, e));
 	REFUSED(rk_client_snapshot_take(c, &snapshot, e));
 	REFUSED(rk_client_snapshot_take_own(c, &own, e));
-	REFUSED(rk_client_snapshot_list(c, ignore, NULL, e));
-	REFUSED(rk_client_snapshot_save(c, NULL, refuse, NULL, e));
+	REFUSED(rk_client_snapshot_list(c, ignore, nullptr, e));
+	REFUSED(rk_client_snapshot_save(c, nullptr, refuse, nullptr, e));
 	REFUSED(rk_client_invite(c, 9, "127.0.0.1:1", text, e));
 	expect(!rk_client_in_touch(c, &node), "rk_client_in_touch");
 	expect(!rk_client_reply(c, 0, &reply), "rk_client_reply");
 	expect(strlen(rk_client_cluster(c)) == 16, "rk_client_cluster");
-	rk_client_watch(c, 0, never, NULL);
+	rk_client_watch(c, 0, never, nullptr);
 	expect(n == 0, "no entry came");
 }
 
@@ -471,16 +474,16 @@ try_busy(void)
 	pthread_t other;
 	void *failed;
 
-	expect(append("x", NULL, &there, &error) == RK_OK, "append");
+	expect(append("x", nullptr, &there, &error) == RK_OK, "append");
 	sem_init(&begun, 0, 0);
 	sem_init(&ended, 0, 0);
-	pthread_create(&other, NULL, read_log, &there);
+	pthread_create(&other, nullptr, read_log, &there);
 	sem_wait(&begun);
 	call_all();
 	sem_post(&ended);
 	pthread_join(other, &failed);
-	expect(failed == NULL, "the other thread has read");
-	expect(append("y", NULL, &there, &error) == RK_OK, "the next call");
+	expect(failed == nullptr, "the other thread has read");
+	expect(append("y", nullptr, &there, &error) == RK_OK, "the next call");
 }
 
 int
@@ -497,7 +500,7 @@ main(int argc, char **argv)
 	const struct rk_tls tls = {.dir = getenv("RAFT_TLS")};
 	size_t i;
 
-	if ((tls.dir != NULL
+	if ((tls.dir != nullptr
 		     ? rk_client_open_tls(&options, &tls, &client, &error)
 		     : rk_client_open(&options, &client, &error)) != RK_OK) {
 		printf("%s\n", error.text);

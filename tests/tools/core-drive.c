@@ -60,7 +60,7 @@ read_line(struct bytes *line)
 static void
 drive_input(struct drive *d, bool is_scenario)
 {
-	struct bytes text = {0};
+	struct bytes text = {};
 
 	while (read_line(&text)) {
 		struct slice line = {text.data, text.len};

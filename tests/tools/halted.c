@@ -18,8 +18,8 @@ count(const char *name)
 	static long left = -1;
 	const char *const at = getenv("HALTED_AT");
 
-	if (left < 0 && at != NULL && strcmp(name, "flock") == 0)
-		left = strtol(at, NULL, 10);
+	if (left < 0 && at != nullptr && strcmp(name, "flock") == 0)
+		left = strtol(at, nullptr, 10);
 	else if (left > 0 && --left == 0)
 		raise(SIGSTOP);
 }

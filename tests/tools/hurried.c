@@ -15,17 +15,17 @@
 __attribute__((visibility("default"))) unsigned
 sleep(unsigned seconds)
 {
-	const time_t now = time(NULL);
+	const time_t now = time(nullptr);
 	FILE *file;
 
 	if (seconds == CATCH_UP_S)
 		return 0;
 	file = fopen(getenv("HURRIED_FILE"), "we");
-	if (file == NULL)
+	if (file == nullptr)
 		abort();
 	fprintf(file, "%lld\n", (long long)now / 60);
 	fclose(file);
-	while (time(NULL) < now + (time_t)seconds)
+	while (time(nullptr) < now + (time_t)seconds)
 		usleep(5000);
 	return 0;
 }

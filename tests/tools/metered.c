@@ -58,7 +58,7 @@ end_pass(void)
 	const long took_us = used_us() - begun_us;
 	char path[PATH_MAX];
 
-	if (dir == NULL)
+	if (dir == nullptr)
 		return;
 	if (begun_us != 0 && took_us > 1000)
 		record(dir, took_us);
@@ -77,7 +77,7 @@ epoll_wait(int poller, struct epoll_event *events, int most, int timeout_ms)
 {
 	if (most == REACTOR_EVENTS)
 		end_pass();
-	return epoll_pwait(poller, events, most, timeout_ms, NULL);
+	return epoll_pwait(poller, events, most, timeout_ms, nullptr);
 }
 
 /* Like the C library's, it passes six arguments on, however many there are. */
@@ -93,7 +93,7 @@ syscall(long number, ...)
 	for (i = 0; i < 6; i++)
 		a[i] = va_arg(args, long);
 	va_end(args);
-	if (real == NULL)
+	if (real == nullptr)
 		real = (caller *)(uintptr_t)dlsym(RTLD_NEXT, "syscall");
 	if (number == SYS_epoll_pwait2 && (int)a[2] == REACTOR_EVENTS)
 		end_pass();

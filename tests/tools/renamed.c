@@ -11,6 +11,6 @@ gethostname(char *name, size_t len)
 {
 	const char *const host = getenv("RENAMED_HOST");
 
-	snprintf(name, len, "%s", host != NULL ? host : "localhost");
+	snprintf(name, len, "%s", host != nullptr ? host : "localhost");
 	return 0;
 }

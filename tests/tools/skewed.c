@@ -32,12 +32,12 @@ clock_gettime(clockid_t id, struct timespec *t)
 {
 	reader *real = (reader *)(uintptr_t)dlsym(RTLD_NEXT, "clock_gettime");
 	const char *days = getenv("SKEWED_DAYS");
-	const clockid_t wrong = getenv("SKEWED_MONOTONIC") != NULL
+	const clockid_t wrong = getenv("SKEWED_MONOTONIC") != nullptr
 					? CLOCK_MONOTONIC
 					: CLOCK_REALTIME;
 	int rc = real(id, t);
 
-	if (rc == 0 && id == wrong && days != NULL)
+	if (rc == 0 && id == wrong && days != nullptr)
 		t->tv_sec += read_seconds(days);
 	return rc;
 }
@@ -46,10 +46,10 @@ clock_gettime(clockid_t id, struct timespec *t)
 __attribute__((visibility("default"))) time_t
 time(time_t *out)
 {
-	struct timespec t = {0};
+	struct timespec t = {};
 
 	clock_gettime(CLOCK_REALTIME, &t);
-	if (out != NULL)
+	if (out != nullptr)
 		*out = t.tv_sec;
 	return t.tv_sec;
 }

@@ -90,11 +90,11 @@ claim_tell(struct claim *c)
 
 	pthread_mutex_lock(&c->mutex);
 	notices = c->notices;
-	c->notices = (struct bytes){.data = NULL};
+	c->notices = (struct bytes){};
 	pthread_mutex_unlock(&c->mutex);
 	for (at = 0; at < notices.len; at += strlen(text) + 2) {
 		text = (const char *)notices.data + at + 1;
-		if (o->notice != NULL)
+		if (o->notice != nullptr)
 			o->notice(o->user, notices.data[at] != 0, text);
 	}
 	bytes_close(&notices);
@@ -223,7 +223,7 @@ note_renewal(struct claim *c, struct client *client, struct lock_renewal r,
 {
 	if (r.rc && r.rc != RK_DENIED && !take_has_lost_lease(client, r.rc))
 		r.rc = RK_FAILED;
-	if (c->lock != NULL)
+	if (c->lock != nullptr)
 		client_lock_note(client, c->lock, r, err);
 }
 
@@ -232,7 +232,7 @@ send_take(struct claim *c, struct client *client, struct take take,
 	  struct take_reply *reply, struct rk_error *err)
 {
 	struct lock_renewal renewal = {.sent_ms = clock_boot_ms()};
-	struct bytes body = {.data = NULL};
+	struct bytes body = {};
 	uint64_t number, sent;
 	size_t i;
 
@@ -277,9 +277,8 @@ report_late(void *user, struct rk_client *handle)
 	client_lock_set_chore(
 		c->lock, has_news ? clock_boot_ms() + CLAIM_HEARTBEAT_MS : 0);
 	pthread_mutex_unlock(&c->mutex);
-	if (has_news && client != NULL)
-		(void)!send_take(c, client, (struct take){.most = 0}, &reply,
-				 &ignored);
+	if (has_news && client != nullptr)
+		(void)!send_take(c, client, (struct take){}, &reply, &ignored);
 }
 
 /* Add the jobs of a range to the queue, and remove their lines from `lines`. A
@@ -293,7 +292,7 @@ read_range(struct claim *c, const json_t *range, struct slice *lines)
 					  take_number(range, "lost"),
 					  take_number(range, "stopped")};
 	const size_t before = c->queue.count;
-	struct line line = {.index = 0};
+	struct line line = {};
 	struct queued_entry *e;
 
 	while (lines->len != 0) {
@@ -339,7 +338,7 @@ claim_take(struct claim *c, struct rk_client *handle, struct take take,
 	const uint64_t sent_ms = clock_boot_ms();
 	enum rk_code rc;
 
-	if (client == NULL)
+	if (client == nullptr)
 		return err->code;
 	pthread_mutex_lock(&c->mutex);
 	add_done(c);
@@ -374,8 +373,8 @@ claim_report(struct claim *c, struct rk_client *handle, struct rk_error *err)
 	CLIENT_HELD struct client *client = client_begin(handle, err);
 	struct take_reply reply;
 
-	if (client == NULL ||
-	    send_take(c, client, (struct take){.most = 0}, &reply, err))
+	if (client == nullptr ||
+	    send_take(c, client, (struct take){}, &reply, err))
 		return err->code;
 	c->has_sound_team = reply.has_sound_team;
 	return RK_OK;
@@ -409,12 +408,12 @@ claim_has_outcomes(struct claim *c)
 const struct queued_entry *
 claim_choose(struct claim *c)
 {
-	const struct queued_entry *first = NULL;
+	const struct queued_entry *first = nullptr;
 
 	pthread_mutex_lock(&c->mutex);
 	if (c->at < c->end)
 		first = &c->queue.entries[c->at];
-	if (first != NULL && c->count == 0) {
+	if (first != nullptr && c->count == 0) {
 		do
 			c->count++;
 		while (c->count < c->options->batch &&
@@ -506,7 +505,7 @@ serve_life(void *user, struct rk_client *client)
 	life_serve(&((struct claim *)user)->life, client);
 }
 
-_Static_assert(LIFE_POLLS <= LOCK_CHORE_POLLS, "the thread polls them all");
+static_assert(LIFE_POLLS <= LOCK_CHORE_POLLS, "the thread polls them all");
 
 enum rk_code
 claim_adopt(struct claim *c, struct rk_client *client,
@@ -534,7 +533,7 @@ send_leave(struct claim *c, struct rk_client *handle, struct rk_error *err)
 	if (c->lease[0] == '\0')
 		return RK_OK;
 	client = client_begin(handle, err);
-	if (client == NULL)
+	if (client == nullptr)
 		return err->code;
 	rc = send_take(c, client, (struct take){.leaves = true}, &reply, err);
 	if (take_has_lost_lease(client, rc))
@@ -546,7 +545,7 @@ send_leave(struct claim *c, struct rk_client *handle, struct rk_error *err)
 	/* After a refusal, the lease is left to expire. */
 	c->lease[0] = '\0';
 	c->number = 0;
-	drop_outcomes(c, c->reported_count + c->outcome_count, NULL);
+	drop_outcomes(c, c->reported_count + c->outcome_count, nullptr);
 	return rc;
 }
 
@@ -555,10 +554,10 @@ claim_leave(struct claim *c, struct rk_client *handle, struct rk_error *err)
 {
 	enum rk_code rc;
 
-	if (c->lock != NULL)
+	if (c->lock != nullptr)
 		client_lock_abandon(handle, c->lock);
 	/* From here on there is no other thread. */
-	c->lock = NULL;
+	c->lock = nullptr;
 	rc = send_leave(c, handle, err);
 	/* Close the FIFO only after the report. A process that has dropped its
 	 * rights cannot remove the name, and then counts as dead. */
@@ -572,7 +571,7 @@ claim_init(struct claim *c, const char *group,
 {
 	*c = (struct claim){.group = group, .options = options};
 	life_init(&c->life);
-	pthread_mutex_init(&c->mutex, NULL);
+	pthread_mutex_init(&c->mutex, nullptr);
 }
 
 void

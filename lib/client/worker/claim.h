@@ -24,7 +24,7 @@ struct claim {
 	const char *group;
 	const struct rk_worker_options *options;
 	char lease[RK_KEY_BYTES + 1]; /* Its key; "": the worker has left. */
-	struct rk_lock *lock;         /* NULL: the lease is not renewed. */
+	struct rk_lock *lock;         /* Null: the lease is not renewed. */
 
 	/* While the lease's thread runs, only that thread changes this. */
 	struct life life;
@@ -66,29 +66,30 @@ void claim_tell(struct claim *c);
 /* ---- the lease ---- */
 
 /* Begin to work under a new lease. The worker must have left. */
-RK_CHECKED enum rk_code claim_adopt(struct claim *c, struct rk_client *client,
-				    const struct lock_grant *lease,
-				    struct rk_error *err);
+[[nodiscard]] enum rk_code claim_adopt(struct claim *c,
+				       struct rk_client *client,
+				       const struct lock_grant *lease,
+				       struct rk_error *err);
 
 /* Report all outcomes, return the other jobs, and delete the lease. No run may
  * be under way. After a failure this can be called again. */
-RK_CHECKED enum rk_code claim_leave(struct claim *c, struct rk_client *client,
-				    struct rk_error *err);
+[[nodiscard]] enum rk_code
+claim_leave(struct claim *c, struct rk_client *client, struct rk_error *err);
 
 /* ---- takes ---- */
 
 /* Report all outcomes, and get a new claim. The last one must have no job left.
  * Unless its jobs have ended within `cut_ms`, the rest is returned. `*reply` is
  * valid until the client's next call. */
-RK_CHECKED enum rk_code claim_take(struct claim *c, struct rk_client *client,
-				   struct take take, uint64_t cut_ms,
-				   struct take_reply *reply,
-				   struct rk_error *err);
+[[nodiscard]] enum rk_code claim_take(struct claim *c, struct rk_client *client,
+				      struct take take, uint64_t cut_ms,
+				      struct take_reply *reply,
+				      struct rk_error *err);
 
 /* Report all outcomes, and keep the claim. If a job is cancelled or the group
  * is paused, the jobs that have not begun are returned. */
-RK_CHECKED enum rk_code claim_report(struct claim *c, struct rk_client *client,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code
+claim_report(struct claim *c, struct rk_client *client, struct rk_error *err);
 
 /* Whether the next run needs claim_report() first: the last reply is too old,
  * or many outcomes have gathered. */
@@ -100,7 +101,7 @@ bool claim_has_outcomes(struct claim *c);
 /* ---- runs ---- */
 
 /* Make the next entries the current run, unless there is one. Returns its first
- * entry; NULL: no job is left. */
+ * entry; null: no job is left. */
 const struct queued_entry *claim_choose(struct claim *c);
 
 /* Begin the current run, or shorten it, with at most `most` entries. Returns

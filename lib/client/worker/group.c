@@ -42,14 +42,14 @@ static const char *const state_names[] = {
 	[RK_STATE_DONE] = "done",
 	[RK_STATE_UNKNOWN] = "unknown",
 };
-_Static_assert(LEN(state_names) == RK_STATE_UNKNOWN + 1, "name every state");
+static_assert(LEN(state_names) == RK_STATE_UNKNOWN + 1, "name every state");
 
 /* Some jobs of a group. */
 struct choice {
 	struct client *client;
 	const char *group;
 	unsigned states; /* 0: the route's default. */
-	rk_index *jobs;  /* Ascending; NULL: all. */
+	rk_index *jobs;  /* Ascending; null: all. */
 	size_t job_count;
 	bool is_brief;     /* Without their data. */
 	uint64_t until_ms; /* Wait so long for them to end. */
@@ -62,7 +62,7 @@ struct page {
 		bool is_erased;
 		json_t *root; /* It owns the texts of `status`. */
 		struct bytes decoded;
-	} * jobs;
+	} *jobs;
 	size_t count, cap;
 	rk_index after; /* The jobs up to this one were listed. */
 	bool is_last;
@@ -74,7 +74,7 @@ struct page {
 static enum rk_code
 check_name(const char *group, struct rk_error *err)
 {
-	if (group == NULL)
+	if (group == nullptr)
 		return error_set(err, RK_USAGE, "the group's name is missing");
 	return rk_key_check(group, err);
 }
@@ -194,7 +194,7 @@ check_index(const char *group, rk_index job, struct rk_error *err)
 static bool
 is_empty_list(const rk_index *jobs, size_t count)
 {
-	return jobs != NULL && count == 0;
+	return jobs != nullptr && count == 0;
 }
 
 /* Give `of` these jobs. The caller frees `of->jobs`, also after an error. */
@@ -266,11 +266,11 @@ cut_text(struct listed_job *j, struct slice line, struct bytes *rest)
 	static const char name[] = ",\"data\":\"";
 	const uint8_t *const end = line.data + line.len;
 	const uint8_t *text = memmem(line.data, line.len, name, strlen(name));
-	const uint8_t *quote = NULL;
+	const uint8_t *quote = nullptr;
 
-	if (text != NULL)
+	if (text != nullptr)
 		quote = line_text_end(text += strlen(name), end);
-	if (quote == NULL)
+	if (quote == nullptr)
 		return line;
 	line_text_unescape(&j->decoded,
 			   (struct slice){text, (size_t)(quote - text)});
@@ -304,7 +304,7 @@ static enum rk_code
 read_job(struct listed_job *j, struct slice line, struct rk_error *err)
 {
 	struct rk_job_status *const s = &j->status;
-	struct bytes rest = {.data = NULL};
+	struct bytes rest = {};
 	const enum rk_code rc =
 		json_read(cut_text(j, line, &rest), REPLY_BYTES, &j->root, err);
 
@@ -351,13 +351,13 @@ read_page(struct page *p, struct slice body, struct rk_error *err)
 		const uint8_t *const end = memchr(body.data, '\n', body.len);
 		struct slice line = {body.data, 0};
 
-		if (end == NULL || p->count == PAGE_JOBS)
+		if (end == nullptr || p->count == PAGE_JOBS)
 			return error_set(err, RK_FAILED,
 					 "it is no page of jobs");
 		line.len = (size_t)(end + 1 - body.data);
 		p->jobs = mem_grow(p->jobs, &p->cap, p->count + 1,
 				   sizeof *p->jobs);
-		p->jobs[p->count++] = (struct listed_job){.root = NULL};
+		p->jobs[p->count++] = (struct listed_job){};
 		if (read_job(&p->jobs[p->count - 1], line, err))
 			return err->code;
 		body = (struct slice){end + 1, body.len - line.len};
@@ -383,7 +383,7 @@ turn_page(const struct choice *of, struct page *p, struct rk_error *err)
 	struct client_request request = {.max_reply_bytes = REPLY_BYTES,
 					 .nothing_done = "nothing was read"};
 	struct client *const c = of->client;
-	struct bytes path = {.data = NULL};
+	struct bytes path = {};
 
 	do {
 		put_choice(&path, &part, p->after);
@@ -399,10 +399,11 @@ turn_page(const struct choice *of, struct page *p, struct rk_error *err)
 		p->seen = c->reply.applied;
 	if (c->reply.next != 0)
 		p->after = c->reply.next - 1;
-	else if (of->jobs != NULL)
+	else if (of->jobs != nullptr)
 		p->after = part.jobs[part.job_count - 1];
-	p->is_last = of->jobs != NULL ? p->after >= of->jobs[of->job_count - 1]
-				      : c->reply.next == 0;
+	p->is_last = of->jobs != nullptr
+			     ? p->after >= of->jobs[of->job_count - 1]
+			     : c->reply.next == 0;
 	return RK_OK;
 }
 
@@ -412,13 +413,14 @@ list(const struct choice *of,
      bool (*job)(void *user, const struct rk_job_status *job), void *user,
      uint64_t *count, struct rk_error *err)
 {
-	struct page p = {.after = 0};
+	struct page p = {};
 	enum rk_code rc = RK_OK;
 	bool goes_on = true;
 
 	while (goes_on && !p.is_last && !(rc = turn_page(of, &p, err))) {
 		for (size_t i = 0; goes_on && i < p.count; i++, ++*count)
-			goes_on = job == NULL || job(user, &p.jobs[i].status);
+			goes_on =
+				job == nullptr || job(user, &p.jobs[i].status);
 	}
 	close_page(&p);
 	return rc;
@@ -432,7 +434,7 @@ count_all(const struct choice *of, uint64_t *count, struct rk_error *err)
 	const struct client_request request = {
 		.nothing_done = "nothing was read", .is_slow = true};
 	struct client *const c = of->client;
-	struct bytes path = {.data = NULL};
+	struct bytes path = {};
 
 	put_choice(&path, of, 0);
 	bytes_append_text(&path, "&count");
@@ -456,15 +458,15 @@ report_jobs(struct choice *of, const struct rk_jobs *which, uint64_t *count,
 		return error_set(err, RK_USAGE, "there are no such states");
 	if (is_empty_list(which->indexes, which->count))
 		return RK_OK;
-	if (which->wait_ms > 0 && (of->jobs == NULL || which->states != 0))
+	if (which->wait_ms > 0 && (of->jobs == nullptr || which->states != 0))
 		return error_set(err, RK_USAGE,
 				 "wait_ms needs indexes, and no states");
-	if (of->jobs == NULL && which->job == NULL)
+	if (of->jobs == nullptr && which->job == nullptr)
 		return count_all(of, count, err);
 	/* A wrong index must not show only after the wait for other jobs. */
 	brief = *of;
 	brief.is_brief = true;
-	if (of->job_count > 1 && list(&brief, NULL, NULL, &ignored, err))
+	if (of->job_count > 1 && list(&brief, nullptr, nullptr, &ignored, err))
 		return err->code;
 	of->until_ms = time_after(which->wait_ms);
 	return list(of, which->job, which->user, count, err);
@@ -481,13 +483,13 @@ rk_group_jobs(struct rk_client *client, const char *group,
 	uint64_t counted = 0;
 	enum rk_code rc;
 
-	if (which == NULL)
+	if (which == nullptr)
 		which = &all;
 	of.states = which->states;
-	of.is_brief = which->job == NULL;
-	rc = c != NULL ? report_jobs(&of, which, &counted, err) : err->code;
+	of.is_brief = which->job == nullptr;
+	rc = c != nullptr ? report_jobs(&of, which, &counted, err) : err->code;
 	mem_free(of.jobs);
-	if (count != NULL)
+	if (count != nullptr)
 		*count = counted;
 	return rc;
 }
@@ -499,10 +501,11 @@ rk_group_cancel(struct rk_client *client, const char *group, rk_index job,
 {
 	CLIENT_HELD struct client *c = client_begin(client, err);
 	const uint64_t until_ms = time_after(wait_ms);
-	struct bytes path = {.data = NULL};
+	struct bytes path = {};
 	const json_t *root;
 
-	if (c == NULL || check_name(group, err) || check_index(group, job, err))
+	if (c == nullptr || check_name(group, err) ||
+	    check_index(group, job, err))
 		return err->code;
 	do {
 		put_path(&path, group);
@@ -511,7 +514,7 @@ rk_group_cancel(struct rk_client *client, const char *group, rk_index job,
 			return err->code;
 	} while (c->reply.status == 202 && poll_ms(until_ms) > 0);
 	root = c->reply.json;
-	if (result != NULL)
+	if (result != nullptr)
 		*result = (struct rk_cancelled){
 			.is_pending = c->reply.status == 202,
 			.may_have_run = json_is_true(
@@ -550,7 +553,7 @@ deliver_failed(void *user, const struct rk_job_status *s)
 		.host = s->host,
 		.message = s->message};
 
-	return which->job == NULL || which->job(which->user, &job);
+	return which->job == nullptr || which->job(which->user, &job);
 }
 
 /* A script may drop what is listed as failed, so that list has no job that
@@ -597,7 +600,7 @@ change_part(struct failed_call *f, const struct choice *part, rk_index seen,
 	    uint64_t expected, struct rk_error *err)
 {
 	struct client *const c = part->client;
-	struct bytes path = {.data = NULL};
+	struct bytes path = {};
 	bool was_repeated = false;
 	uint64_t count = 0;
 	rk_index after = 0;
@@ -646,7 +649,7 @@ change_page(struct failed_call *f, const struct page *p, bool *goes_on,
 static enum rk_code
 change(struct failed_call *f, struct rk_error *err)
 {
-	struct page p = {.after = 0};
+	struct page p = {};
 	enum rk_code rc = RK_OK;
 	bool goes_on = true;
 
@@ -695,10 +698,10 @@ act(struct failed_call *f, struct rk_error *err)
 	if (is_empty_list(which->indexes, which->count))
 		return RK_OK;
 	f->of.is_brief = true;
-	f->of.states = f->is_waiting        ? WAITING
-		       : f->of.jobs != NULL ? FAILED | WAITING
-					    : FAILED;
-	if (f->of.jobs != NULL && check_chosen(f, err))
+	f->of.states = f->is_waiting           ? WAITING
+		       : f->of.jobs != nullptr ? FAILED | WAITING
+					       : FAILED;
+	if (f->of.jobs != nullptr && check_chosen(f, err))
 		return err->code;
 	if (f->action == RK_WAITING_LIST) {
 		f->of.is_brief = false;
@@ -721,11 +724,11 @@ run(struct rk_client *client, const char *group, struct failed_call f,
 	enum rk_code rc;
 
 	f.of = (struct choice){.client = c, .group = group};
-	if (f.which == NULL)
+	if (f.which == nullptr)
 		f.which = &all;
-	rc = c != NULL ? act(&f, err) : err->code;
+	rc = c != nullptr ? act(&f, err) : err->code;
 	mem_free(f.of.jobs);
-	if (count != NULL)
+	if (count != nullptr)
 		*count = f.count;
 	return rc;
 }
@@ -737,7 +740,7 @@ rk_group_failed(struct rk_client *c, const char *group,
 	const struct failed_call f = {.which = which,
 				      .action = RK_WAITING_LIST};
 
-	return run(c, group, f, NULL, err);
+	return run(c, group, f, nullptr, err);
 }
 
 enum rk_code
@@ -833,7 +836,7 @@ put_own_key(struct rk_client *c, const char *key, const char *only_if,
 	enum rk_code rc;
 
 	rk_session_new(session);
-	rc = rk_client_append_whole(c, &batch, &keyed, NULL, &there, &why);
+	rc = rk_client_append_whole(c, &batch, &keyed, nullptr, &there, &why);
 	if (!rc || (rc == RK_REJECTED && there != RK_KEY_NO_INDEX))
 		return RK_OK;
 	return (*err = why).code;
@@ -861,7 +864,7 @@ rk_group_resume(struct rk_client *c, const char *group, struct rk_error *err)
 	if (check_name(group, err))
 		return err->code;
 	snprintf(key, sizeof key, KEY_ATTEMPTS "%s" KEY_PAUSED, group);
-	rc = rk_client_key_delete(c, &keyed, NULL, &why);
+	rc = rk_client_key_delete(c, &keyed, nullptr, &why);
 	if (rc == RK_ABSENT)
 		return check_group(c, group, err);
 	if (rc)
@@ -869,7 +872,7 @@ rk_group_resume(struct rk_client *c, const char *group, struct rk_error *err)
 	/* This note keeps the pause from counting as a time without a success.
 	 * The group goes on even without it. */
 	snprintf(key, sizeof key, KEY_ATTEMPTS "%s" KEY_SUCCEEDED, group);
-	(void)!put_own_key(c, key, NULL, NOTE_RESUMED, &why);
+	(void)!put_own_key(c, key, nullptr, NOTE_RESUMED, &why);
 	return RK_OK;
 }
 
@@ -880,10 +883,10 @@ remove_group(struct rk_client *client, const char *group, bool was_seen,
 	     bool is_forced, struct rk_error *err)
 {
 	CLIENT_HELD struct client *c = client_begin(client, err);
-	struct bytes path = {.data = NULL};
+	struct bytes path = {};
 	struct rk_error why;
 
-	if (c == NULL)
+	if (c == nullptr)
 		return err->code;
 	put_path(&path, group);
 	bytes_printf(&path, "?do=remove&seen=%" PRIu64 "%s", c->reply.applied,

@@ -119,8 +119,8 @@ list(glob_t *found, const char *path, size_t len)
 	char pattern[LIFE_PATH_BYTES];
 
 	snprintf(pattern, sizeof pattern, "%.*s*", (int)len, path);
-	*found = (glob_t){.gl_pathc = 0};
-	if (glob(pattern, GLOB_NOSORT, NULL, found) == 0)
+	*found = (glob_t){};
+	if (glob(pattern, GLOB_NOSORT, nullptr, found) == 0)
 		qsort(found->gl_pathv, found->gl_pathc, sizeof(char *),
 		      compare_paths);
 }
@@ -197,7 +197,7 @@ end_lease(const struct life *l, size_t i, struct rk_client *client)
 	struct stat s;
 	rk_index there;
 
-	if (dash != NULL && fstat(l->polls[i].fd, &s) == 0 &&
+	if (dash != nullptr && fstat(l->polls[i].fd, &s) == 0 &&
 	    (s.st_mode & KEEPS_LEASE) == 0) {
 		const struct rk_keyed keyed = {
 			.key = key, .only_if = dash + 1, .reserved = true};
@@ -326,7 +326,7 @@ void
 life_touch(const struct life *l)
 {
 	if (life_fd(l) >= 0)
-		futimens(life_fd(l), NULL);
+		futimens(life_fd(l), nullptr);
 }
 
 void

@@ -22,7 +22,7 @@ static const char *const end_names[] = {
 	[RK_JOB_STOPPED] = "stopped",     [RK_JOB_LOST] = "lost",
 	[RK_JOB_UNSTARTED] = "unstarted", [RK_JOB_NO_RETRY] = "no_retry",
 };
-_Static_assert(LEN(end_names) == RK_JOB_NO_RETRY + 1, "name every end");
+static_assert(LEN(end_names) == RK_JOB_NO_RETRY + 1, "name every end");
 
 uint64_t
 take_number(const json_t *object, const char *name)
@@ -50,7 +50,7 @@ put_join_path(struct bytes *path, const char *group,
 	bytes_printf(path, "?batch=%" PRIu64 "&ttl=%" PRIu64 "ms&pid=%d&host=",
 		     o->batch, o->ttl_ms, (int)getpid());
 	keys_put_text(path, host);
-	if (o->key != NULL) {
+	if (o->key != nullptr) {
 		bytes_append_text(path, "&key=");
 		keys_put_text(path, o->key);
 	}
@@ -74,7 +74,7 @@ static bool
 is_lease(const char *key)
 {
 	return strncmp(key, KEY_WORKERS, strlen(KEY_WORKERS)) == 0 &&
-	       strchr(key + strlen(KEY_WORKERS), '/') != NULL;
+	       strchr(key + strlen(KEY_WORKERS), '/') != nullptr;
 }
 
 static enum rk_code
@@ -84,10 +84,10 @@ read_joined(const json_t *root, struct joined *j, struct rk_error *err)
 	const char *equals = strrchr(condition, '=');
 	struct lock_grant *l = &j->lease;
 
-	if (equals != NULL)
+	if (equals != nullptr)
 		snprintf(l->key, sizeof l->key, "%.*s",
 			 (int)(equals - condition), condition);
-	if (equals == NULL || !is_lease(l->key) ||
+	if (equals == nullptr || !is_lease(l->key) ||
 	    !bytes_parse_u64(equals + 1, strlen(equals + 1), LIMIT_NUMBER,
 			     &l->fence))
 		return error_set(err, RK_FAILED, "`if` names no lease");
@@ -109,15 +109,15 @@ take_join(struct rk_client *client, const char *group,
 	CLIENT_HELD struct client *c = client_begin(client, err);
 	struct client_request request = {.method = "POST",
 					 .nothing_done = "no job was taken"};
-	struct bytes path = {.data = NULL};
+	struct bytes path = {};
 	enum rk_code rc;
 
-	if (c == NULL)
+	if (c == nullptr)
 		return err->code;
 	*joined = (struct joined){.lease.sent_ms = clock_boot_ms()};
 	put_join_path(&path, group, options);
 	request.path = (const char *)path.data;
-	rc = client_call_json(c, &request, NULL, err);
+	rc = client_call_json(c, &request, nullptr, err);
 	bytes_close(&path);
 	if (rc)
 		return rc;
@@ -169,9 +169,9 @@ read_reply(struct client *c, struct take_reply *r, struct rk_error *err)
 {
 	const struct slice body = client_body(c);
 	const uint8_t *end =
-		body.len != 0 ? memchr(body.data, '\n', body.len) : NULL;
+		body.len != 0 ? memchr(body.data, '\n', body.len) : nullptr;
 	const size_t len =
-		end != NULL ? (size_t)(end - body.data) + 1 : body.len;
+		end != nullptr ? (size_t)(end - body.data) + 1 : body.len;
 	const json_t *root;
 
 	if (client_parse(c, (struct slice){body.data, len}, len, err))
@@ -207,7 +207,7 @@ take_send(struct client *c, const char *lease, struct take take,
 					 .ends_at_other_cluster = true,
 					 .wait_ms = take.wait_ms};
 	struct client_deadline deadline = client_deadline_begin(c);
-	struct bytes path = {.data = NULL};
+	struct bytes path = {};
 	enum rk_code rc;
 
 	if (deadline.end_ms != CLIENT_NEVER)

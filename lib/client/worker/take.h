@@ -20,9 +20,11 @@ struct joined {
 
 /* A join whose reply is lost is sent again, and its first lease expires unused.
  * RK_REJECTED: the cluster cannot take the worker now. */
-RK_CHECKED enum rk_code take_join(struct rk_client *client, const char *group,
-				  const struct rk_worker_options *options,
-				  struct joined *joined, struct rk_error *err);
+[[nodiscard]] enum rk_code take_join(struct rk_client *client,
+				     const char *group,
+				     const struct rk_worker_options *options,
+				     struct joined *joined,
+				     struct rk_error *err);
 
 /* How the entries [index, last] have left a claim. */
 struct outcome {
@@ -57,10 +59,10 @@ struct take_reply {
 };
 
 /* Send a take for the worker whose lease is the key `lease`. */
-RK_CHECKED enum rk_code take_send(struct client *c, const char *lease,
-				  struct take take, struct slice body,
-				  struct take_reply *reply,
-				  struct rk_error *err);
+[[nodiscard]] enum rk_code take_send(struct client *c, const char *lease,
+				     struct take take, struct slice body,
+				     struct take_reply *reply,
+				     struct rk_error *err);
 
 /* Whether the last take has failed because the worker's lease is gone. */
 bool take_has_lost_lease(const struct client *c, enum rk_code rc);

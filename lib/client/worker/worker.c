@@ -21,11 +21,11 @@
 
 #define TTL_DEFAULT_MS 10000
 
-_Static_assert(RK_WORKER_BATCH_MOST == LIMIT_WORKER_BATCH &&
-		       RK_WORKER_TRIES_MOST == LIMIT_WORKER_TRIES &&
-		       RK_WORKER_BACKOFF_MOST_MS == LIMIT_WORKER_BACKOFF_MS &&
-		       RK_JOB_MESSAGE_BYTES == LIMIT_JOB_MESSAGE_BYTES,
-	       "the leader has the same limits");
+static_assert(RK_WORKER_BATCH_MOST == LIMIT_WORKER_BATCH &&
+		      RK_WORKER_TRIES_MOST == LIMIT_WORKER_TRIES &&
+		      RK_WORKER_BACKOFF_MOST_MS == LIMIT_WORKER_BACKOFF_MS &&
+		      RK_JOB_MESSAGE_BYTES == LIMIT_JOB_MESSAGE_BYTES,
+	      "the leader has the same limits");
 
 /* The longest wait of a take; and its longest part of the lease, which the take
  * renews as of the time when it was sent. */
@@ -140,7 +140,7 @@ notice(struct worker *w, bool is_warning, const char *format, ...)
 	va_list args;
 
 	claim_tell(&w->claim);
-	if (w->options.notice == NULL)
+	if (w->options.notice == nullptr)
 		return;
 	va_start(args, format);
 	vsnprintf(text, sizeof text, format, args);
@@ -167,8 +167,8 @@ note_joined(struct worker *w, const struct joined *j)
 		notice(w, false,
 		       "the group %s now works on %s%s, from entry %" PRIu64
 		       " on",
-		       w->group, key != NULL ? "-k " : "all entries",
-		       key != NULL ? key : "", j->position);
+		       w->group, key != nullptr ? "-k " : "all entries",
+		       key != nullptr ? key : "", j->position);
 	if (j->is_created && j->first > 1 && j->position >= j->first &&
 	    w->options.from == 0)
 		notice(w, false,
@@ -245,7 +245,7 @@ join(struct worker *w, struct rk_error *err)
 	note_joined(w, &j);
 	if (w->opened == 0)
 		w->opened = j.lease.index;
-	w->doubts_key = j.is_created && w->options.key != NULL;
+	w->doubts_key = j.is_created && w->options.key != nullptr;
 	/* Otherwise two workers could change the keys in turn for ever. */
 	w->options.new_key = false;
 	w->options.from = 0;
@@ -352,7 +352,7 @@ enter_gate(struct worker *w)
 	const enum rk_gate gate =
 		is_suspect ? RK_GATE_ENTER_ALONE : RK_GATE_ENTER;
 
-	if (w->options.gate == NULL)
+	if (w->options.gate == nullptr)
 		return true;
 	if (gate != w->gate)
 		leave_gate(w);
@@ -418,7 +418,7 @@ proceed(struct worker *w, struct rk_error *err)
 		return sleep_until(w, w->rest_ms);
 	if (w->is_broken)
 		return leave(w, err);
-	if (w->claim.lock == NULL) {
+	if (w->claim.lock == nullptr) {
 		w->has_waited = false;
 		return join(w, err);
 	}
@@ -426,7 +426,7 @@ proceed(struct worker *w, struct rk_error *err)
 		return err->code;
 	if (w->is_shut_out && !enter_gate(w))
 		return sleep_until(w, now_ms + GATE_MS);
-	if (first == NULL)
+	if (first == nullptr)
 		return take_jobs(w, err);
 	if (now_ms < w->pace.began_ms)
 		return sleep_until(w, w->pace.began_ms);
@@ -455,7 +455,8 @@ recover(struct worker *w, enum rk_code rc)
 	leave_gate(w);
 	if (rk_client_cancelled(w->client))
 		return;
-	if (lock != NULL && (!is_transient(rc) || rk_lock_until_ms(lock) == 0))
+	if (lock != nullptr &&
+	    (!is_transient(rc) || rk_lock_until_ms(lock) == 0))
 		w->is_broken = true;
 	else
 		w->rest_ms = clock_boot_ms() + REST_MS;
@@ -467,7 +468,7 @@ static enum rk_code
 check_options(const struct rk_worker_options *o, struct rk_error *err)
 {
 	struct key_pattern pattern;
-	uint64_t spare[8] = {0};
+	uint64_t spare[8] = {};
 
 	memcpy(spare, o->spare, sizeof o->spare);
 	if (error_check_spare(spare, "rk_worker_options", err))
@@ -485,13 +486,14 @@ check_options(const struct rk_worker_options *o, struct rk_error *err)
 	if (o->backoff_ms != 0 && o->tries < 2)
 		return error_set(err, RK_USAGE,
 				 "a backoff needs more than one try");
-	return o->key != NULL ? key_pattern_read(&pattern, o->key, err) : RK_OK;
+	return o->key != nullptr ? key_pattern_read(&pattern, o->key, err)
+				 : RK_OK;
 }
 
 static enum rk_code
 check_group(const char *group, struct rk_error *err)
 {
-	if (group == NULL)
+	if (group == nullptr)
 		return error_set(err, RK_USAGE, "the group's name is missing");
 	if (group[0] == KEY_RESERVED)
 		return error_set(err, RK_USAGE,
@@ -513,7 +515,7 @@ new_worker(struct rk_client *c, const char *group,
 	w->client = c;
 	memcpy(w->group, group, strlen(group) + 1);
 	*o = *options;
-	o->key = o->key != NULL ? mem_strdup(o->key) : NULL;
+	o->key = o->key != nullptr ? mem_strdup(o->key) : nullptr;
 	o->batch = o->batch != 0 ? o->batch : 1;
 	o->ttl_ms = o->ttl_ms != 0 ? o->ttl_ms : TTL_DEFAULT_MS;
 	claim_init(&w->claim, w->group, o);
@@ -529,8 +531,8 @@ rk_worker_open(struct rk_client *c, const char *group,
 	struct rk_error why, ignored;
 	struct worker *w;
 
-	*worker = NULL;
-	options = options != NULL ? options : &defaults;
+	*worker = nullptr;
+	options = options != nullptr ? options : &defaults;
 	if (check_options(options, err) || check_group(group, err))
 		return err->code;
 	w = new_worker(c, group, options);
@@ -547,7 +549,7 @@ rk_worker_open(struct rk_client *c, const char *group,
 static enum rk_code
 leave_for_good(struct worker *w, struct rk_error *err)
 {
-	struct rk_client *copy = NULL;
+	struct rk_client *copy = nullptr;
 	enum rk_code rc;
 
 	if (rk_client_cancelled(w->client)) {
@@ -574,7 +576,7 @@ rk_worker_close(struct rk_client *c, struct rk_worker *worker,
 	enum rk_code rc = RK_OK;
 	struct rk_error why;
 
-	if (w == NULL)
+	if (w == nullptr)
 		return RK_OK;
 	w->client = c;
 	if (w->process == getpid())
@@ -614,7 +616,7 @@ rk_worker_next(struct rk_client *c, struct rk_worker *worker, uint64_t wait_ms,
 	/* A step may fail although the call succeeds. */
 	struct rk_error why, last = {.code = RK_OK};
 
-	*job = NULL;
+	*job = nullptr;
 	if (enter(c, w, false, err))
 		return err->code;
 	w->until_ms = clock_boot_ms() +
@@ -700,7 +702,7 @@ finish(struct worker *w, bool must_report, struct rk_error *err)
 {
 	const bool is_suspect = w->counts.lost != 0 || w->counts.stopped != 0;
 	struct rk_error why;
-	enum rk_code rc = rk_lock_check(w->claim.lock, NULL, &why);
+	enum rk_code rc = rk_lock_check(w->claim.lock, nullptr, &why);
 
 	w->job.count = 0;
 	if (w->is_broken)
@@ -795,7 +797,7 @@ rk_worker_failed(struct rk_client *c, struct rk_worker *worker,
 	if ((unsigned)end > RK_JOB_NO_RETRY)
 		return error_set(err, RK_USAGE, "%d is no end of a job",
 				 (int)end);
-	if (message != NULL)
+	if (message != nullptr)
 		set_message(&how, message);
 	if (claim_end(&w->claim, how))
 		return finish(w, true, err);

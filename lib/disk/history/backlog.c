@@ -43,8 +43,8 @@ visit(struct walk *w, const struct line *line, const uint8_t *text)
 static enum rk_code
 read_piece(struct walk *w, rk_index to, struct rk_error *err)
 {
-	struct bytes piece = {0};
-	struct line line = {0};
+	struct bytes piece = {};
+	struct line line = {};
 	enum rk_code rc;
 	rk_index end;
 	size_t at;
@@ -89,12 +89,12 @@ walk_some(struct walk *w, struct rk_error *err)
 {
 	const struct tally *t = history_tally(w->history);
 	const struct summary *c = tally_find(t, w->at);
-	rk_index end = c != NULL ? c->from : history_last(w->history) + 1;
+	rk_index end = c != nullptr ? c->from : history_last(w->history) + 1;
 	uint64_t count;
 
 	if (w->at < end && tally_has_room(t))
 		return search_summarize(w->history, w->at, end, err);
-	if (c == NULL || w->at < end)
+	if (c == nullptr || w->at < end)
 		return read_piece(w, end < w->to ? end : w->to, err);
 	end = c->to < w->to ? c->to : w->to;
 	if (!summary_count(c, w->selection, &count))

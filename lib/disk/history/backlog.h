@@ -23,10 +23,10 @@ struct backlog {
 /* Do one step towards the count of [from, to), in which forgotten and future
  * entries are ignored. It reads about a megabyte at most. `*is_done`: the
  * result is complete. After an error the step may be repeated. */
-RK_CHECKED enum rk_code backlog_step(struct backlog *b, struct history *h,
-				     const struct selection *s, rk_index from,
-				     rk_index to, bool *is_done,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code backlog_step(struct backlog *b, struct history *h,
+					const struct selection *s,
+					rk_index from, rk_index to,
+					bool *is_done, struct rk_error *err);
 
 /* A search for the first selected entries from `at` on. */
 struct backlog_search {
@@ -37,9 +37,10 @@ struct backlog_search {
 
 /* Do one step of a search that ends before the entry `to`, or with `most`
  * entries. It reads about a megabyte at most. The history has [b->at, to). */
-RK_CHECKED enum rk_code backlog_search(struct backlog_search *b,
-				       struct history *h,
-				       const struct selection *s, rk_index to,
-				       uint64_t most, struct rk_error *err);
+[[nodiscard]] enum rk_code backlog_search(struct backlog_search *b,
+					  struct history *h,
+					  const struct selection *s,
+					  rk_index to, uint64_t most,
+					  struct rk_error *err);
 
 #endif /* DISK_HISTORY_BACKLOG_H */

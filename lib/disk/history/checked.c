@@ -49,10 +49,10 @@ drop_bytes(struct checked *c)
 	size_t i;
 
 	for (i = 0; i < LEN(c->hot); i++) {
-		if (c->hot[i].block != NULL)
+		if (c->hot[i].block != nullptr)
 			bytes_close(&c->hot[i].block->bytes);
 		mem_free(c->hot[i].starts);
-		c->hot[i] = (struct checked_hot){.block = NULL};
+		c->hot[i] = (struct checked_hot){};
 	}
 	c->next_hot = 0;
 	checked_bypass(c);
@@ -88,9 +88,9 @@ checked_forget(struct checked *c, uint64_t offset)
 	drop_bytes(c);
 	/* The new first block goes, too: it is verified from a new checksum. */
 	for (i = 0; i <= first; i++) {
-		c->known -= c->blocks[i] != NULL;
+		c->known -= c->blocks[i] != nullptr;
 		mem_free(c->blocks[i]);
-		c->blocks[i] = NULL;
+		c->blocks[i] = nullptr;
 	}
 	c->count -= first;
 	memmove(c->blocks, c->blocks + first, c->count * sizeof(void *));
@@ -115,8 +115,8 @@ find_block(struct checked *c, uint64_t offset)
 		checked_reset(c);
 	c->blocks = mem_grow(c->blocks, &c->cap, i + 1, sizeof(void *));
 	while (c->count <= i)
-		c->blocks[c->count++] = NULL;
-	if (c->blocks[i] == NULL) {
+		c->blocks[c->count++] = nullptr;
+	if (c->blocks[i] == nullptr) {
 		c->blocks[i] = mem_alloc(1, sizeof *c->blocks[i]);
 		c->known++;
 	}
@@ -318,7 +318,7 @@ list_lines(struct checked_hot *hot)
 	size_t cap = 0, count = 0;
 	rk_index index;
 
-	while ((p = memchr(p, '\n', (size_t)(end - p))) != NULL) {
+	while ((p = memchr(p, '\n', (size_t)(end - p))) != nullptr) {
 		hot->starts = mem_grow(hot->starts, &cap, count + 1,
 				       sizeof *hot->starts);
 		hot->starts[count] = (uint32_t)(++p - text->data);
@@ -348,7 +348,7 @@ make_hot(struct checked *c, const struct history_files *p,
 	if (load(c, p, b, &r, &c->ignored))
 		return;
 	bytes_take(&b->bytes, &c->bytes);
-	if (slot->block != NULL)
+	if (slot->block != nullptr)
 		bytes_take(&c->bytes, &slot->block->bytes);
 	mem_free(slot->starts);
 	*slot = (struct checked_hot){.block = b};
@@ -394,7 +394,7 @@ checked_view(struct checked *c, const struct history_files *p, uint64_t offset,
 	     size_t len)
 {
 	if (!is_buffered(c, offset, len) && !move_window(c, p, offset, len))
-		return NULL;
+		return nullptr;
 	return c->window.data + (offset - c->from);
 }
 
@@ -404,14 +404,14 @@ checked_hot_line(const struct checked *c, rk_index index)
 	const struct checked_hot *hot = c->hot, *end = hot + LEN(c->hot);
 	const uint32_t *start;
 
-	for (; hot < end && hot->block != NULL; hot++) {
+	for (; hot < end && hot->block != nullptr; hot++) {
 		if (index - hot->first >= hot->count)
 			continue;
 		start = &hot->starts[index - hot->first];
 		return (struct slice){hot->block->bytes.data + start[0],
 				      start[1] - start[0]};
 	}
-	return (struct slice){NULL, 0};
+	return (struct slice){nullptr, 0};
 }
 
 enum rk_code

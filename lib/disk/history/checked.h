@@ -28,7 +28,7 @@ struct checked_hot {
 	rk_index first;
 	size_t count;
 	uint32_t *starts; /* Of each line in the block, and then their end. */
-	struct checked_block *block; /* NULL: this slot is unused. */
+	struct checked_block *block; /* Null: this slot is unused. */
 };
 
 struct checked {
@@ -39,11 +39,11 @@ struct checked {
 	uint64_t from;           /* The offset of `window`. */
 	struct bytes bytes;      /* Of the last read. */
 	struct bytes scratch;    /* For short reads that are not kept. */
-	/* From the first block on; may be NULL. */
+	/* From the first block on; may be null. */
 	struct checked_block **blocks;
 	size_t count;
 	size_t cap;
-	size_t known; /* The number of blocks that are not NULL. */
+	size_t known; /* The number of blocks that are not null. */
 	/* A ring, oldest first from `next_hot` on. Unused slots are last. */
 	struct checked_hot hot[CHECKED_HOT_BLOCKS];
 	size_t next_hot;
@@ -75,16 +75,16 @@ void checked_bypass(struct checked *c);
 
 /* Read exactly [offset, offset + len). RK_CORRUPT if the files are too short,
  * or if one of the pieces fails its checksum; c->damaged is the offset. */
-RK_CHECKED enum rk_code checked_read(struct checked *c,
-				     const struct history_files *p, void *data,
-				     size_t len, uint64_t offset,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code checked_read(struct checked *c,
+					const struct history_files *p,
+					void *data, size_t len, uint64_t offset,
+					struct rk_error *err);
 
 /* The verified bytes from `offset` on that are in memory; maybe none. They are
  * valid until the next call. */
 struct slice checked_buffered(const struct checked *c, uint64_t offset);
 
-/* Return a pointer to these bytes, valid until the next call. NULL if more than
+/* Return a pointer to these bytes, valid until the next call. Null if more than
  * their own pieces would have to be read, or if they are corrupt. */
 const uint8_t *checked_view(struct checked *c, const struct history_files *p,
 			    uint64_t offset, size_t len);

@@ -104,7 +104,7 @@ check_end(const struct history *h, rk_index last, struct rk_error *err)
 static enum rk_code
 read_all(struct history *h, struct rk_error *err)
 {
-	struct sums read = {.bytes = 0};
+	struct sums read = {};
 	enum rk_code rc;
 
 	sums_begin(&read, &h->parts.begin);
@@ -168,8 +168,8 @@ history_open(const char *path, struct history_files *parts, struct sums *sums,
 	h->first = parts_first(parts);
 	tally_open(&h->tally);
 	h->verified = parts->begin.offset;
-	*parts = (struct history_files){.count = 0};
-	*sums = (struct sums){.bytes = 0};
+	*parts = (struct history_files){};
+	*sums = (struct sums){};
 	if (adopt_payload(h, has_sums, last, err)) {
 		history_free(h);
 		return error_wrap(err, "%s", path);
@@ -202,7 +202,7 @@ history_skip(struct history *h, rk_index last)
 void
 history_free(struct history *h)
 {
-	if (h == NULL)
+	if (h == nullptr)
 		return;
 	parts_close(&h->parts);
 	checked_close(&h->checked);
@@ -401,16 +401,16 @@ history_learn(struct history *h, uint64_t offset, struct slice text)
 	/* The block has the end of a line up to `head`, then complete lines,
 	 * and the start of a line from `tail` on. */
 	first = memchr(text.data, '\n', text.len);
-	head = first != NULL ? (size_t)(first + 1 - text.data) : text.len;
+	head = first != nullptr ? (size_t)(first + 1 - text.data) : text.len;
 	if (h->partial_at >= begin &&
 	    h->partial_at + h->partial.len == offset) {
 		bytes_append(&h->partial, text.data, head);
-		if (first != NULL)
+		if (first != nullptr)
 			learn_lines(h, h->partial_at,
 				    (struct slice){h->partial.data,
 						   h->partial.len});
 	}
-	if (first == NULL)
+	if (first == nullptr)
 		return;
 	last = memrchr(text.data, '\n', text.len);
 	tail = (size_t)(last + 1 - text.data);

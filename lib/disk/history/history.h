@@ -38,22 +38,22 @@ struct history;
  * and the whole history is read. The last line must be the entry `last`;
  * otherwise the result is RK_CORRUPT and nothing is truncated. `path` is the
  * location of the files. The caller frees `*h`. */
-RK_CHECKED enum rk_code history_open(const char *path,
-				     struct history_files *parts,
-				     struct sums *sums, bool has_sums,
-				     rk_index last, struct history **h,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code history_open(const char *path,
+					struct history_files *parts,
+					struct sums *sums, bool has_sums,
+					rk_index last, struct history **h,
+					struct rk_error *err);
 /* The history of a witness has no files: entries are forgotten as they come.
  * history_skip() does that for those up to `last`. */
 struct history *history_new_empty(const char *path, rk_index last);
 void history_skip(struct history *h, rk_index last);
-void history_free(struct history *h); /* Does not sync. `h` may be NULL. */
+void history_free(struct history *h); /* Does not sync. `h` may be null. */
 
 /* Append the lines of the next entries. After a failure nothing was appended,
  * and the caller may retry with the same lines. RK_REJECTED: the disk is full,
  * for these lines or for those held in memory; RK_FAILED: another error. */
-RK_CHECKED enum rk_code history_append(struct history *h, struct slice lines,
-				       uint64_t count, struct rk_error *err);
+[[nodiscard]] enum rk_code history_append(struct history *h, struct slice lines,
+					  uint64_t count, struct rk_error *err);
 
 /* Record the time range of the lines after the offset `from`. */
 void history_note_times(struct history *h, uint64_t from,
@@ -64,7 +64,8 @@ void history_note_times(struct history *h, uint64_t from,
 void history_hold(struct history *h, size_t bytes);
 
 /* Write the buffered lines. After a failure, none of them was written. */
-RK_CHECKED enum rk_code history_flush(struct history *h, struct rk_error *err);
+[[nodiscard]] enum rk_code history_flush(struct history *h,
+					 struct rk_error *err);
 
 /* Entries before this one are forgotten. */
 rk_index history_first(const struct history *h);
@@ -88,10 +89,10 @@ bool history_copy_parts(const struct history *h, uint64_t from, uint64_t end,
  * RK_ABSENT if `from` is after the last entry. RK_CORRUPT if the disk returns
  * other data than were written. That holds for all functions that find or read
  * lines: every read verifies the checksum (checked.h). */
-RK_CHECKED enum rk_code history_read(struct history *h, rk_index from,
-				     rk_index to, size_t max_bytes,
-				     struct bytes *out, rk_index *end,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code history_read(struct history *h, rk_index from,
+					rk_index to, size_t max_bytes,
+					struct bytes *out, rk_index *end,
+					struct rk_error *err);
 
 /* The verified line of an entry, if it is read so often that it is in memory;
  * else empty. It is valid until the next call of another function here. */
@@ -115,27 +116,28 @@ rk_index history_find_latest(struct history *h, rk_index from,
 /* Compute the beginning that the history has if all entries before `index` are
  * forgotten. RK_ABSENT: there is no such entry. RK_CORRUPT: the block in which
  * it starts must be repaired first. */
-RK_CHECKED enum rk_code history_find_beginning(struct history *h,
-					       rk_index index,
-					       struct beginning *b,
-					       struct rk_error *err);
+[[nodiscard]] enum rk_code history_find_beginning(struct history *h,
+						  rk_index index,
+						  struct beginning *b,
+						  struct rk_error *err);
 
 /* Like history_find_beginning(), for a beginning that another member computed;
  * `*b` is the correct one for this history. If the block is corrupt, `remote`
  * is accepted if it matches the part before or after it; otherwise RK_CORRUPT.
  */
-RK_CHECKED enum rk_code
+[[nodiscard]] enum rk_code
 history_confirm_beginning(struct history *h, const struct beginning *remote,
 			  struct beginning *b, struct rk_error *err);
 
 /* The offset of an existing entry's line. */
-RK_CHECKED enum rk_code history_offset(struct history *h, rk_index index,
-				       uint64_t *offset, struct rk_error *err);
+[[nodiscard]] enum rk_code history_offset(struct history *h, rk_index index,
+					  uint64_t *offset,
+					  struct rk_error *err);
 
 /* The index of the first line that starts at or after this offset. */
-RK_CHECKED enum rk_code history_index_at(const struct history *h,
-					 uint64_t offset, rk_index *index,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code history_index_at(const struct history *h,
+					    uint64_t offset, rk_index *index,
+					    struct rk_error *err);
 
 /* Forget all entries before `b`. Does nothing unless `b` is after the current
  * beginning. */
@@ -144,15 +146,15 @@ const struct beginning *history_beginning(const struct history *h);
 
 /* Set the checksum in `e` from its line, which must not be forgotten.
  * RK_REJECTED: the disk is full; retry. RK_CORRUPT: the line is damaged. */
-RK_CHECKED enum rk_code history_measure(struct history *h, struct erased *e,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code history_measure(struct history *h, struct erased *e,
+					   struct rk_error *err);
 
 /* Erase data in the files, and update the checksums. Data that are already
  * erased or forgotten are left alone. If the block is corrupt, the checksum in
  * `e` is trusted. RK_REJECTED: the disk is full; retry. RK_CORRUPT: a corrupt
  * line spans several blocks. Nothing is synced. */
-RK_CHECKED enum rk_code history_erase(struct history *h, const struct erased *e,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code
+history_erase(struct history *h, const struct erased *e, struct rk_error *err);
 
 /* The history's file has moved to the directory `path`, and more files may
  * follow it. */
@@ -167,15 +169,15 @@ void history_add_part(struct history *h, int fd);
 
 /* Sync the files; the first `from` bytes are synced already. Slow; may be
  * called on any thread. */
-RK_CHECKED enum rk_code history_sync(const struct history_files *p,
-				     uint64_t from, struct rk_error *err);
+[[nodiscard]] enum rk_code history_sync(const struct history_files *p,
+					uint64_t from, struct rk_error *err);
 
 /* Write the bytes [from, to) of the history to the disk, then drop them
  * from the page cache. RK_FAILED if they cannot be written. Slow; may be called
  * on any thread. */
-RK_CHECKED enum rk_code history_write_back(const struct history_files *p,
-					   uint64_t from, uint64_t to,
-					   struct rk_error *err);
+[[nodiscard]] enum rk_code history_write_back(const struct history_files *p,
+					      uint64_t from, uint64_t to,
+					      struct rk_error *err);
 
 /* The offset up to which the history found at startup must be read back,
  * because it is unverified or its times are unknown (0: nothing to read); and
@@ -203,7 +205,7 @@ void history_drop(const struct history_files *p, uint64_t from, uint64_t to);
 /* Whether the piece is readable and matches its checksum. With `drops`, it is
  * read from the disk, not from the cache. `*times` gets the time range of its
  * entries; `bytes` is the size of the history, or 0 if the times are not
- * needed. The empty `text` gets the bytes of an intact piece; it may be NULL.
+ * needed. The empty `text` gets the bytes of an intact piece; it may be null.
  * Slow; any thread. */
 bool history_read_back(const struct history_files *p, const struct piece *piece,
 		       uint64_t bytes, bool drops, struct sums_times *times,
@@ -216,23 +218,24 @@ void history_learn(struct history *h, uint64_t offset, struct slice text);
 
 /* Find the offset and index of the line that contains the byte `at`, which must
  * not be in the first line. */
-RK_CHECKED enum rk_code history_line_at(const struct history_files *p,
-					uint64_t at, uint64_t *start,
-					rk_index *index, struct rk_error *err);
+[[nodiscard]] enum rk_code history_line_at(const struct history_files *p,
+					   uint64_t at, uint64_t *start,
+					   rk_index *index,
+					   struct rk_error *err);
 
 /* Like history_line_at(), in an open history. Only bytes before `at` are read.
  */
-RK_CHECKED enum rk_code history_line_before(const struct history *h,
-					    uint64_t at, uint64_t *start,
-					    rk_index *index,
-					    struct rk_error *err);
+[[nodiscard]] enum rk_code history_line_before(const struct history *h,
+					       uint64_t at, uint64_t *start,
+					       rk_index *index,
+					       struct rk_error *err);
 
 /* Rewrite lost bytes with their original content. RK_REJECTED: the write
  * failed, but nothing else is lost. RK_FAILED: the member must exit, as after
  * any failed sync. Slow; any thread. */
-RK_CHECKED enum rk_code history_repair(const struct history_files *p,
-				       struct slice text, uint64_t offset,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code history_repair(const struct history_files *p,
+					  struct slice text, uint64_t offset,
+					  struct rk_error *err);
 
 /* Fill the empty `sums` with the checksums of the first `bytes`, whose total
  * checksum is `crc32c`. */
@@ -251,22 +254,22 @@ void history_correct_beginning(struct history *h, uint32_t crc32c);
 
 /* RK_CORRUPT if any of the bytes [from, to) are corrupt. Forgotten and
  * unwritten bytes are ignored. */
-RK_CHECKED enum rk_code history_check(struct history *h, uint64_t from,
-				      uint64_t to, struct rk_error *err);
+[[nodiscard]] enum rk_code history_check(struct history *h, uint64_t from,
+					 uint64_t to, struct rk_error *err);
 
 /* Find a line without an open history. The lines end at `end`. `*offset` is set
  * to the beginning of the first line whose index is at least `index`, or to
  * `end` if there is none. RK_CORRUPT if the files contain anything but
  * lines. */
-RK_CHECKED enum rk_code history_seek(const struct history_files *p,
-				     uint64_t end, rk_index index,
-				     uint64_t *offset, struct rk_error *err);
+[[nodiscard]] enum rk_code history_seek(const struct history_files *p,
+					uint64_t end, rk_index index,
+					uint64_t *offset, struct rk_error *err);
 
 /* Like history_seek(), for the first line that starts at or after the offset
  * `from`. */
-RK_CHECKED enum rk_code history_next(const struct history_files *p,
-				     uint64_t from, uint64_t end,
-				     uint64_t *offset, rk_index *index,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code history_next(const struct history_files *p,
+					uint64_t from, uint64_t end,
+					uint64_t *offset, rk_index *index,
+					struct rk_error *err);
 
 #endif /* DISK_HISTORY_HISTORY_H */

@@ -72,7 +72,7 @@ is_consistent(const struct history *h, const struct beginning *remote)
 	if (at < h->parts.begin.offset || at >= h->checked.end)
 		return false;
 	p = history_piece(h, at);
-	unchecked.checked = NULL;
+	unchecked.checked = nullptr;
 	return (linefile_crc(&unchecked, p.from, at, &p.before, &ignored) ==
 			RK_OK &&
 		p.before == remote->crc32c) ||
@@ -105,7 +105,7 @@ forget_marks(struct history *h)
 		memmove(h->marks, h->marks + dropped,
 			h->mark_count * sizeof *h->marks);
 	if (h->read.index < h->first)
-		h->read = (struct mark){.index = 0};
+		h->read = (struct mark){};
 }
 
 void
@@ -281,7 +281,7 @@ history_measure(struct history *h, struct erased *e, struct rk_error *err)
 
 	if (flush_line(h, e, err))
 		return err->code;
-	line = mem_resize(NULL, len, 1);
+	line = mem_resize(nullptr, len, 1);
 	rc = linefile_read(&h->parts, line, len, e->offset, err);
 	if (!rc)
 		erased_measure(e, line);
@@ -305,7 +305,7 @@ history_erase(struct history *h, const struct erased *e, struct rk_error *err)
 		return err->code;
 	tally_erase(&h->tally, e->index);
 	bytes_close(&h->partial); /* It may be of this line. */
-	old = mem_resize(NULL, len, 1);
+	old = mem_resize(nullptr, len, 1);
 	rc = read_line(h, e, old, len, &is_verified, err);
 	new = mem_dup(old, len);
 	if (!rc)

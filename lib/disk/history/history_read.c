@@ -121,15 +121,15 @@ is_at(struct history *h, const struct mark *mark)
 	       found == mark->index;
 }
 
-/* The line after the first newline in [p, end). NULL if there is none, or if
+/* The line after the first newline in [p, end). Null if there is none, or if
  * its index is not within the range. */
 static const uint8_t *
 next_line(const uint8_t *p, const uint8_t *end)
 {
 	const uint8_t *newline = memchr(p, '\n', (size_t)(end - p));
 
-	if (newline == NULL || end - newline <= LINEFILE_HEAD_BYTES)
-		return NULL;
+	if (newline == nullptr || end - newline <= LINEFILE_HEAD_BYTES)
+		return nullptr;
 	return newline + 1;
 }
 
@@ -161,7 +161,7 @@ guess(struct history *h, struct mark *low, struct mark *high, rk_index index,
 	if (len > end - at)
 		len = (size_t)(end - at);
 	piece = checked_view(&h->checked, &h->parts, at, len);
-	if (piece == NULL) {
+	if (piece == nullptr) {
 		if (linefile_peek(&h->parts, bytes_reserve(scratch, len), len,
 				  at, &h->checked.ignored))
 			return false;
@@ -170,7 +170,7 @@ guess(struct history *h, struct mark *low, struct mark *high, rk_index index,
 	line = piece;
 	if (at > low->offset)
 		line = next_line(piece, piece + len);
-	if (line == NULL)
+	if (line == nullptr)
 		return len < GUESS_BYTES && is_first;
 	if (!linefile_parse(line, (size_t)(piece + len - line), &found))
 		return false;
@@ -180,7 +180,7 @@ guess(struct history *h, struct mark *low, struct mark *high, rk_index index,
 			*low = *high;
 		return true;
 	}
-	for (; line != NULL && found <= index; found++) {
+	for (; line != nullptr && found <= index; found++) {
 		if (!linefile_parse(line, (size_t)(piece + len - line),
 				    &number) ||
 		    number != found)
@@ -284,7 +284,7 @@ locate(struct history *h, rk_index index, struct mark *mark,
 	 * offset. */
 	*mark = low;
 	unchecked = h->parts;
-	unchecked.checked = NULL;
+	unchecked.checked = nullptr;
 	if (search(h, &unchecked, index, mark, &h->checked.ignored) == RK_OK &&
 	    is_at(h, mark))
 		return RK_OK;
@@ -348,7 +348,7 @@ read_lines(const struct history *h, uint64_t at, size_t max, struct bytes *out,
 	if (linefile_read(&h->parts, bytes_reserve(out, len), len, at, err))
 		return err->code;
 	newline = memrchr(out->data + before, '\n', len);
-	if (newline != NULL) {
+	if (newline != nullptr) {
 		out->len = (size_t)(newline + 1 - out->data);
 		return RK_OK;
 	}
@@ -378,7 +378,7 @@ cut_lines(struct bytes *out, size_t before, rk_index from, rk_index to,
 
 	/* Usually all lines are wanted, and the last one tells the end
 	 * index. */
-	last = last == NULL ? p : last + 1;
+	last = last == nullptr ? p : last + 1;
 	if (linefile_parse(last, (size_t)(stop - last), &index) && index < to) {
 		*end = index + 1;
 		return;
@@ -493,14 +493,14 @@ static uint64_t
 bytes_to_read(const struct history *h, struct mark mark, rk_index to)
 {
 	struct slice known = checked_buffered(&h->checked, mark.offset);
-	const uint8_t *newline = NULL;
+	const uint8_t *newline = nullptr;
 	struct mark low, high;
 	uint64_t bytes;
 
 	/* The search for a line has usually read all of it. */
 	if (to == mark.index + 1)
 		newline = memchr(known.data, '\n', known.len);
-	if (newline != NULL)
+	if (newline != nullptr)
 		return (uint64_t)(newline + 1 - known.data);
 	bytes = estimate_bytes(h, to - mark.index);
 	find_around(h, to - 1, &low, &high);

@@ -37,7 +37,7 @@ throttle(uint64_t since_us)
 		return; /* There was nothing to write. */
 	if (pause_us < PAUSE_MAX_US)
 		t.tv_nsec = 1000L * (long)pause_us;
-	nanosleep(&t, NULL);
+	nanosleep(&t, nullptr);
 }
 
 /* Whether the file system does not support sync_file_range(). All other errors
@@ -195,7 +195,7 @@ history_read_back(const struct history_files *p, const struct piece *piece,
 		  struct bytes *text)
 {
 	const size_t len = (size_t)(piece->to - piece->from);
-	struct bytes read = {0};
+	struct bytes read = {};
 	struct rk_error ignored;
 	bool is_valid;
 
@@ -205,7 +205,7 @@ history_read_back(const struct history_files *p, const struct piece *piece,
 				 &ignored) == RK_OK &&
 		   crc32c(piece->before, read.data, len) == piece->crc32c;
 	read.len = len;
-	if (is_valid && text != NULL)
+	if (is_valid && text != nullptr)
 		bytes_take(text, &read);
 	bytes_close(&read);
 	if (!is_valid || bytes == 0 ||

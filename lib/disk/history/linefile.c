@@ -73,7 +73,7 @@ enum rk_code
 linefile_read(const struct history_files *p, void *data, size_t len,
 	      uint64_t offset, struct rk_error *err)
 {
-	return p->checked != NULL
+	return p->checked != nullptr
 		       ? checked_read(p->checked, p, data, len, offset, err)
 		       : linefile_peek(p, data, len, offset, err);
 }
@@ -145,7 +145,7 @@ linefile_times(const struct history_files *p, uint64_t from, uint64_t end,
 		if (times.last_ms < time_ms)
 			times.last_ms = time_ms;
 		newline = memchr(piece + at, '\n', len - at);
-		if (newline != NULL) {
+		if (newline != nullptr) {
 			at = (size_t)(newline - piece) + 1;
 			continue;
 		}
@@ -237,7 +237,7 @@ linefile_next(const struct history_files *p, uint64_t from, uint64_t end,
 		if (linefile_read(p, piece, len, from, err))
 			return err->code;
 		newline = memchr(piece, '\n', len);
-		if (newline != NULL) {
+		if (newline != nullptr) {
 			*offset = from + (uint64_t)(newline - piece) + 1;
 			return RK_OK;
 		}
@@ -271,7 +271,7 @@ linefile_begin(const struct history_files *p, uint64_t end, uint64_t *offset,
 		if (linefile_read(p, piece, len, end - len, err))
 			return err->code;
 		newline = memrchr(piece, '\n', len);
-		if (newline != NULL) {
+		if (newline != nullptr) {
 			*offset = end - len + (uint64_t)(newline - piece) + 1;
 			return RK_OK;
 		}
@@ -334,7 +334,7 @@ linefile_walk(const struct history_files *p, uint64_t end, rk_index wanted,
 		while (*index < wanted) {
 			newline = memchr(next, '\n',
 					 len - (size_t)(next - piece));
-			if (newline == NULL)
+			if (newline == nullptr)
 				break;
 			next = newline + 1;
 			*offset = at + (uint64_t)(next - piece);

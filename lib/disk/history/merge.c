@@ -98,7 +98,7 @@ line_end(const struct merge *m, size_t from)
 static void
 find_variants(struct merge *m)
 {
-	struct variant v = {.to = 0};
+	struct variant v = {};
 	size_t i;
 
 	while (v.to < m->len) {
@@ -174,12 +174,12 @@ merge_copies(const struct piece *piece, uint8_t *const *copies, size_t count,
 
 	for (at = 0; at < m.len; at++)
 		out[at] = vote(&m, at);
-	if (memchr(out, 0, m.len) != NULL)
+	if (memchr(out, 0, m.len) != nullptr)
 		return false;
 	wanted = crc32c(piece->before, out, m.len) ^ piece->crc32c;
 	if (wanted == 0)
 		return true;
-	m.scratch = mem_resize(NULL, m.len, 1);
+	m.scratch = mem_resize(nullptr, m.len, 1);
 	is_found = correct(&m, wanted);
 	mem_free(m.scratch);
 	return is_found;

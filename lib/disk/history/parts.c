@@ -24,7 +24,7 @@ parts_close(struct history_files *p)
 	while (p->count > 0)
 		close(p->items[--p->count].fd);
 	mem_free(p->items);
-	*p = (struct history_files){.count = 0};
+	*p = (struct history_files){};
 }
 
 const struct part *

@@ -6,7 +6,6 @@
 #ifndef DISK_HISTORY_PARTS_H
 #define DISK_HISTORY_PARTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -20,7 +19,7 @@ struct part {
 struct checked; /* history/checked.h */
 
 struct history_files {
-	/* Verifies all reads against their checksums; NULL: no verification. */
+	/* Verifies all reads against their checksums; null: no verification. */
 	struct checked *checked;
 	/* Nothing is read before this. Index 0: the first line has index 1. */
 	struct beginning begin;

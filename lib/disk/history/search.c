@@ -16,7 +16,7 @@
 static enum rk_code
 add_lines(struct summary *c, const struct bytes *piece, struct rk_error *err)
 {
-	struct line line = {0};
+	struct line line = {};
 	size_t at;
 
 	for (at = 0; at < piece->len && !summary_is_full(c); at += line.len) {
@@ -35,7 +35,7 @@ search_summarize(struct history *h, rk_index from, rk_index to,
 		 struct rk_error *err)
 {
 	struct summary c = {.from = from, .to = from};
-	struct bytes piece = {0};
+	struct bytes piece = {};
 	enum rk_code rc = RK_OK;
 	rk_index end;
 
@@ -64,7 +64,7 @@ fill_gap(struct search *s, struct history *h, rk_index from)
 {
 	const struct tally *t = history_tally(h);
 	const struct summary *next = tally_find(t, from);
-	const rk_index end = next != NULL ? next->from : history_last(h) + 1;
+	const rk_index end = next != nullptr ? next->from : history_last(h) + 1;
 	struct rk_error ignored;
 
 	if (from + ENTRIES_LEAST > end || from + ENTRIES_LEAST > s->to ||
@@ -80,11 +80,11 @@ find_sections(struct search *s, const struct summary *c)
 {
 	uint64_t sections = s->skips_repeats ? c->unmarked : UINT64_MAX;
 
-	if (s->copies != NULL)
+	if (s->copies != nullptr)
 		return summary_find_copies(c, s->copies, s->keys, &s->bytes);
-	if (s->keys != NULL)
+	if (s->keys != nullptr)
 		sections &= summary_find_keys(c, s->keys, &s->bytes);
-	if (s->by != NULL)
+	if (s->by != nullptr)
 		sections &= summary_find_authors(c, s->by);
 	return sections;
 }
@@ -95,7 +95,7 @@ search_skip(struct search *s, struct history *h, rk_index from)
 	size_t most_bytes;
 
 	s->stop = s->to;
-	if (s->keys != NULL || s->by != NULL || s->copies != NULL)
+	if (s->keys != nullptr || s->by != nullptr || s->copies != nullptr)
 		fill_gap(s, h, from);
 	else if (!s->skips_repeats)
 		return from;
@@ -104,7 +104,7 @@ search_skip(struct search *s, struct history *h, rk_index from)
 		const struct summary *c = tally_find(history_tally(h), from);
 		rk_index stop;
 
-		if (c == NULL || from < c->from)
+		if (c == nullptr || from < c->from)
 			break;
 		from = summary_next(c, find_sections(s, c), from, &stop);
 		if (from < c->to) {

@@ -10,12 +10,12 @@
 #include "disk/history/tally.h"
 
 struct search {
-	const struct key_pattern *keys; /* NULL: any, or none. */
-	/* An author pattern (entry/author_pattern.h); NULL: any author, or
+	const struct key_pattern *keys; /* Null: any, or none. */
+	/* An author pattern (entry/author_pattern.h); null: any author, or
 	 * none. */
 	const char *by;
 	/* Only these copies, to whose originals `keys` then applies; `by` does
-	 * not. NULL: any line. */
+	 * not. Null: any line. */
 	const struct wanted_copies *copies;
 	/* Copies and other repeats are not wanted. For this alone, a search
 	 * makes no summary. */
@@ -31,7 +31,7 @@ rk_index search_skip(struct search *s, struct history *h, rk_index from);
 
 /* Make the summary of a chunk that begins at `from`, and ends at `to` at the
  * latest. None of these entries may have one. */
-RK_CHECKED enum rk_code search_summarize(struct history *h, rk_index from,
-					 rk_index to, struct rk_error *err);
+[[nodiscard]] enum rk_code search_summarize(struct history *h, rk_index from,
+					    rk_index to, struct rk_error *err);
 
 #endif /* DISK_HISTORY_SEARCH_H */

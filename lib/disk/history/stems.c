@@ -17,7 +17,7 @@ stems_close(struct stems *set)
 {
 	mem_free(set->items);
 	bytes_close(&set->text);
-	*set = (struct stems){.count = 0};
+	*set = (struct stems){};
 }
 
 struct slice
@@ -135,7 +135,7 @@ stems_find(const struct stems *set, struct slice text, bool is_prefix)
 void
 stems_shrink(struct stems *set)
 {
-	struct bytes text = {0};
+	struct bytes text = {};
 	struct stem *s, *items;
 
 	if (set->count == 0)

@@ -14,7 +14,7 @@ sums_close(struct sums *s)
 {
 	mem_free(s->ends);
 	mem_free(s->times);
-	*s = (struct sums){.bytes = 0};
+	*s = (struct sums){};
 }
 
 uint64_t

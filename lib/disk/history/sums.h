@@ -10,8 +10,6 @@
 #ifndef DISK_HISTORY_SUMS_H
 #define DISK_HISTORY_SUMS_H
 
-#include <stdbool.h>
-
 #include "entry/beginning.h"
 #include <stddef.h>
 #include <stdint.h>

@@ -11,13 +11,13 @@
 /* ---- chunks ---- */
 
 /* No line is shorter than 64 bytes. */
-_Static_assert(SUMMARY_BYTES / 64 < UINT16_MAX, "counts of entries fit");
+static_assert(SUMMARY_BYTES / 64 < UINT16_MAX, "counts of entries fit");
 
 static size_t
 memory_of(const struct summary *c)
 {
 	return sizeof *c + stems_memory(&c->keys) + stems_memory(&c->authors) +
-	       (c->copies != NULL
+	       (c->copies != nullptr
 			? sizeof *c->copies + stems_memory(&c->copies->keys)
 			: 0);
 }
@@ -85,13 +85,13 @@ tally_take(struct tally *t, struct summary *c)
 	assert(i == t->count || c->to <= t->chunks[i].from);
 	stems_shrink(&c->keys);
 	stems_shrink(&c->authors);
-	if (c->copies != NULL)
+	if (c->copies != nullptr)
 		stems_shrink(&c->copies->keys);
 	t->bytes += memory_of(c);
 	t->chunks = mem_grow(t->chunks, &t->cap, t->count + 1, sizeof *c);
 	memmove(t->chunks + i + 1, t->chunks + i, (t->count++ - i) * sizeof *c);
 	t->chunks[i] = *c;
-	*c = (struct summary){.from = 0};
+	*c = (struct summary){};
 }
 
 void
@@ -115,7 +115,7 @@ tally_find(const struct tally *t, rk_index index)
 
 	if (i < t->count)
 		return &t->chunks[i];
-	return index < t->open.to ? &t->open : NULL;
+	return index < t->open.to ? &t->open : nullptr;
 }
 
 /* Add the first of these lines, the entry `index`, to the chunk before it or to
@@ -125,12 +125,13 @@ static size_t
 fill_chunk(struct tally *t, struct slice lines, rk_index index, rk_index to)
 {
 	const size_t i = count_before(t, index);
-	struct summary *before = i > 0 ? &t->chunks[i - 1] : NULL;
+	struct summary *before = i > 0 ? &t->chunks[i - 1] : nullptr;
 	struct summary c = {.from = index, .to = index};
-	struct line line = {0};
+	struct line line = {};
 	size_t at = 0;
 
-	if (before != NULL && before->to == index && !summary_is_full(before)) {
+	if (before != nullptr && before->to == index &&
+	    !summary_is_full(before)) {
 		c = *before;
 		t->bytes -= memory_of(&c);
 		memmove(before, before + 1, (t->count-- - i) * sizeof c);
@@ -148,12 +149,12 @@ fill_chunk(struct tally *t, struct slice lines, rk_index index, rk_index to)
 void
 tally_fill(struct tally *t, struct slice lines)
 {
-	struct line line = {0};
+	struct line line = {};
 
 	while (lines.len > 0 && tally_has_room(t) &&
 	       line_step(lines.data, lines.len, &line)) {
 		const struct summary *next = tally_find(t, line.index);
-		const rk_index to = next != NULL ? next->from : UINT64_MAX;
+		const rk_index to = next != nullptr ? next->from : UINT64_MAX;
 		const size_t len =
 			line.index < to ? fill_chunk(t, lines, line.index, to)
 					: line.len;

@@ -34,11 +34,11 @@ struct selection {
 	struct key_pattern own; /* Never these: GROUP/failed/. */
 };
 
-/* `key` is as for raft-each -k; NULL: all entries. False if it is invalid. */
+/* `key` is as for raft-each -k; null: all entries. False if it is invalid. */
 bool selection_init(struct selection *s, const char *group, const char *key);
 
 /* Like selection_init(), but from `text`, the group's record below
- * KEY_SELECTIONS; NULL: it has none. */
+ * KEY_SELECTIONS; null: it has none. */
 bool selection_read(struct selection *s, const char *group, const char *text);
 
 /* `is_repeat`: the history marks the line as a repeat, or as a copy. */
@@ -70,7 +70,7 @@ struct wanted_copies {
 	rk_index unfiltered_to;
 	struct sums_times times;
 	/* Whether this key, or with `is_prefix` any that begins so, may be
-	 * wanted; "" stands for no key. NULL: all may. */
+	 * wanted; "" stands for no key. Null: all may. */
 	bool (*may_want)(void *user, struct slice key, bool is_prefix);
 	void *user;
 };
@@ -91,7 +91,7 @@ struct summary {
 	struct stems authors;
 	uint16_t starts[SUMMARY_SECTIONS]; /* Entries before each section. */
 	unsigned last_section;
-	struct summary_copies *copies; /* NULL: it has none. */
+	struct summary_copies *copies; /* Null: it has none. */
 	/* The stems of the last entry, while entries are added. */
 	struct stem *last_key, *last_author;
 	uint16_t *last_count; /* In `keys`: where the last key was counted. */
@@ -114,7 +114,7 @@ uint64_t summary_find_keys(const struct summary *c,
 uint64_t summary_find_authors(const struct summary *c, const char *pattern);
 
 /* Likewise for the `wanted` copies whose originals have one of these keys;
- * NULL: any key, or none. */
+ * null: any key, or none. */
 uint64_t summary_find_copies(const struct summary *c,
 			     const struct wanted_copies *wanted,
 			     const struct key_pattern *keys, size_t *bytes);
@@ -144,7 +144,7 @@ void tally_close(struct tally *t);
 /* Add the entry that is being applied. */
 void tally_note(struct tally *t, const struct line *line, bool is_repeat);
 
-/* The first chunk that ends after the entry `index`; NULL: there is none. */
+/* The first chunk that ends after the entry `index`; null: there is none. */
 const struct summary *tally_find(const struct tally *t, rk_index index);
 
 /* Whether there is memory for more chunks. */

@@ -12,13 +12,13 @@ selection_init(struct selection *s, const char *group, const char *key)
 {
 	struct rk_error ignored;
 
-	*s = (struct selection){.has_unkeyed = key == NULL,
+	*s = (struct selection){.has_unkeyed = key == nullptr,
 				.has_set_aside = selection_takes_set_aside(key),
 				.own = {.is_prefix = true}};
 	snprintf(s->own.text, sizeof s->own.text, "%s" KEY_FAILED, group);
 	s->own.len = strlen(s->own.text);
-	return key_pattern_read(&s->keys, key != NULL ? key : "*", &ignored) ==
-	       RK_OK;
+	return key_pattern_read(&s->keys, key != nullptr ? key : "*",
+				&ignored) == RK_OK;
 }
 
 bool
@@ -26,7 +26,7 @@ selection_read(struct selection *s, const char *group, const char *text)
 {
 	struct rk_data pattern;
 
-	return text != NULL &&
+	return text != nullptr &&
 	       selection_text_parse((struct rk_data){text, strlen(text)},
 				    &pattern) &&
 	       selection_init(s, group, pattern.data);

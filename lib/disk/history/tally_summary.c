@@ -13,12 +13,12 @@ enum kind {
 	KIND_SET_ASIDE, /* GROUP/failed/INDEX */
 	KIND_BESIDE,    /* Any other key that contains /failed/. */
 };
-_Static_assert(KIND_BESIDE < STEM_COUNTS, "a count for each kind");
+static_assert(KIND_BESIDE < STEM_COUNTS, "a count for each kind");
 
 static enum kind
 kind_of(const char *key, size_t len)
 {
-	if (strstr(key, KEY_FAILED) == NULL)
+	if (strstr(key, KEY_FAILED) == nullptr)
 		return KIND_PLAIN;
 	return group_key_is_set_aside(key, len) ? KIND_SET_ASIDE : KIND_BESIDE;
 }
@@ -86,11 +86,11 @@ add_original(struct summary_copies *copies, const struct line *original,
 static __attribute__((noinline)) void
 add_copy(struct summary *c, const struct line *copy, size_t section)
 {
-	struct bytes data = {0};
+	struct bytes data = {};
 	struct originals *range;
 	struct line original;
 
-	if (c->copies == NULL)
+	if (c->copies == nullptr)
 		c->copies = mem_alloc(1, sizeof *c->copies);
 	range = &c->copies->ranges[section];
 	if (range->low == 0)
@@ -154,10 +154,10 @@ summary_close(struct summary *c)
 {
 	stems_close(&c->keys);
 	stems_close(&c->authors);
-	if (c->copies != NULL)
+	if (c->copies != nullptr)
 		stems_close(&c->copies->keys);
 	mem_free(c->copies);
-	*c = (struct summary){.from = 0};
+	*c = (struct summary){};
 }
 
 bool
@@ -267,7 +267,7 @@ summary_find_copies(const struct summary *c, const struct wanted_copies *wanted,
 {
 	uint64_t sections = 0, unfiltered = 0;
 
-	if (c->copies == NULL)
+	if (c->copies == nullptr)
 		return 0;
 	*bytes += SUMMARY_SECTIONS;
 	for (unsigned i = 0; i <= c->last_section; i++) {
@@ -282,10 +282,10 @@ summary_find_copies(const struct summary *c, const struct wanted_copies *wanted,
 			 r->times.last_ms >= wanted->times.first_ms)
 			sections |= UINT64_C(1) << i;
 	}
-	if (wanted->may_want != NULL && sections != 0)
+	if (wanted->may_want != nullptr && sections != 0)
 		sections &= ask_about_keys(c->copies, wanted, bytes);
 	sections |= unfiltered;
-	if (keys == NULL || sections == 0)
+	if (keys == nullptr || sections == 0)
 		return sections;
 	return sections & find_keys(&c->copies->keys, keys, bytes);
 }

@@ -29,7 +29,7 @@
 struct row {
 	rk_index index;
 	rk_index at;
-	uint8_t *text;  /* NULL: the row is free. */
+	uint8_t *text;  /* Null: the row is free. */
 	uint32_t chain; /* Next row + 1 in the bucket or the free list. */
 	uint32_t lease; /* Its position in `leases` + 1; 0: none. */
 	uint32_t timer; /* Its position in `timers` + 1; 0: none. */
@@ -85,7 +85,7 @@ keys_free(struct keys *k)
 {
 	size_t i;
 
-	if (k == NULL)
+	if (k == nullptr)
 		return;
 	for (i = 0; i < k->row_count; i++)
 		mem_free(k->rows[i].text);
@@ -139,7 +139,7 @@ list_number(const void *folder, size_t len)
 	return hash_bytes(folder, len) % LISTS;
 }
 
-/* Note that the key changes. Returns the list of its folder; or NULL. */
+/* Note that the key changes. Returns the list of its folder; or null. */
 static struct folder_list *
 touch_folder(struct keys *k, struct slice key)
 {
@@ -147,7 +147,7 @@ touch_folder(struct keys *k, struct slice key)
 	struct folder_list *list;
 
 	if (len == 0)
-		return NULL;
+		return nullptr;
 	list = &k->lists[list_number(key.data, len)];
 	list->version = ++k->version;
 	return list;
@@ -159,7 +159,7 @@ enter_folder(struct keys *k, struct row *row)
 	struct folder_list *list = touch_folder(k, text_of(row));
 	uint32_t number = (uint32_t)(row - k->rows) + 1;
 
-	if (list == NULL)
+	if (list == nullptr)
 		return;
 	row->list = (uint32_t)(list - k->lists) + 1;
 	list->count++;
@@ -174,7 +174,7 @@ leave_folder(struct keys *k, const struct row *row)
 {
 	struct folder_list *list = touch_folder(k, text_of(row));
 
-	if (list == NULL)
+	if (list == nullptr)
 		return;
 	list->count--;
 	if (row->before != 0)
@@ -192,16 +192,16 @@ follow(const struct keys *k, struct folder_walk *w)
 	w->row = w->row != 0 ? k->rows[w->row - 1].after
 			     : k->lists[w->list].first;
 	w->is_done = w->row == 0;
-	return w->is_done ? NULL : &k->rows[w->row - 1];
+	return w->is_done ? nullptr : &k->rows[w->row - 1];
 }
 
 /* The next row of a long list, by number, as links may be gone after a pause.
- * NULL also if the step is over. */
+ * Null also if the step is over. */
 static const struct row *
 sweep(const struct keys *k, struct folder_walk *w)
 {
 	if (w->step_count == w->step_keys)
-		return NULL;
+		return nullptr;
 	while (w->row < k->row_count && w->row - w->step_row < SWEEP_ROWS) {
 		const struct row *row = &k->rows[w->row++];
 
@@ -212,7 +212,7 @@ sweep(const struct keys *k, struct folder_walk *w)
 		}
 	}
 	w->is_done = w->row == k->row_count;
-	return NULL;
+	return nullptr;
 }
 
 bool
@@ -234,7 +234,7 @@ keys_walk(const struct keys *k, const char *folder, struct folder_walk *w,
 						      w->step_keys};
 	}
 	while (!w->is_done &&
-	       (row = w->is_sweep ? sweep(k, w) : follow(k, w)) != NULL) {
+	       (row = w->is_sweep ? sweep(k, w) : follow(k, w)) != nullptr) {
 		w->cost++;
 		*key = text_of(row);
 		if (row->index > w->since && begins_with(*key, folder) &&
@@ -276,9 +276,9 @@ find_link(const struct keys *k, struct slice key)
 static struct row *
 find(const struct keys *k, struct slice key)
 {
-	uint32_t at = k->buckets != NULL ? *find_link(k, key) : 0;
+	uint32_t at = k->buckets != nullptr ? *find_link(k, key) : 0;
 
-	return at != 0 ? &k->rows[at - 1] : NULL;
+	return at != 0 ? &k->rows[at - 1] : nullptr;
 }
 
 static struct row *
@@ -289,13 +289,13 @@ add(struct keys *k, struct slice key)
 
 	assert(key.len >= 1);
 	assert(key.len <= LIMIT_KEY_BYTES);
-	if (k->buckets == NULL)
+	if (k->buckets == nullptr)
 		k->buckets = mem_alloc(BUCKETS, sizeof k->buckets[0]);
 	if (k->free == 0) {
 		assert(k->row_count < UINT32_MAX);
 		k->rows = mem_grow(k->rows, &k->row_cap, k->row_count + 1,
 				   sizeof k->rows[0]);
-		k->rows[k->row_count++] = (struct row){.text = NULL};
+		k->rows[k->row_count++] = (struct row){};
 		k->free = (uint32_t)k->row_count;
 	}
 	at = find_link(k, key);
@@ -402,8 +402,8 @@ remove_timer(struct keys *k, struct row *row)
 static void
 drop(struct keys *k, struct slice key)
 {
-	uint32_t *at = k->buckets != NULL ? find_link(k, key) : NULL;
-	uint32_t number = at != NULL ? *at : 0;
+	uint32_t *at = k->buckets != nullptr ? find_link(k, key) : nullptr;
+	uint32_t number = at != nullptr ? *at : 0;
 	struct row *row;
 
 	if (number == 0)
@@ -431,7 +431,7 @@ put(struct keys *k, struct slice key, const struct key_entry *entry,
 	struct row *row = find(k, key);
 	struct later later;
 
-	if (row == NULL)
+	if (row == nullptr)
 		row = add(k, key);
 	else
 		touch_folder(k, key);
@@ -485,7 +485,7 @@ keys_find(const struct keys *k, struct slice key, struct key_entry *entry)
 {
 	const struct row *row = find(k, key);
 
-	if (row == NULL)
+	if (row == nullptr)
 		return false;
 	*entry = entry_of(k, row);
 	return true;
@@ -542,7 +542,7 @@ keys_row(const struct keys *k, size_t i, struct slice *key,
 {
 	const struct row *row = &k->rows[i];
 
-	if (row->text == NULL)
+	if (row->text == nullptr)
 		return false;
 	*key = text_of(row);
 	*entry = entry_of(k, row);
@@ -561,8 +561,8 @@ keys_lease(struct keys *k, struct slice key)
 {
 	const struct row *row = find(k, key);
 
-	return row != NULL && row->lease != 0 ? &k->leases[row->lease - 1]
-					      : NULL;
+	return row != nullptr && row->lease != 0 ? &k->leases[row->lease - 1]
+						 : nullptr;
 }
 
 struct slice
@@ -615,10 +615,10 @@ keys_delayed(const struct keys *k)
 static bool
 matches(const struct key_marks *m, const struct row *row)
 {
-	return row->text != NULL &&
+	return row->text != nullptr &&
 	       (m->before == 0 || row->index < m->before) &&
 	       key_pattern_has(m->pattern, row->text + 1, row->text[0]) &&
-	       (m->accepts == NULL || m->accepts(m->filter, text_of(row)));
+	       (m->accepts == nullptr || m->accepts(m->filter, text_of(row)));
 }
 
 void
@@ -670,7 +670,7 @@ is_marked(const struct keys *k, const struct key_marks *m, size_t i)
 
 	if (row->at > m->upto)
 		return matches(m, row);
-	return row->text != NULL && (m->bits.data[i / 8] >> i % 8 & 1) != 0;
+	return row->text != nullptr && (m->bits.data[i / 8] >> i % 8 & 1) != 0;
 }
 
 /* Later rows tend to be newer, so most are skipped by their index. */
@@ -701,7 +701,7 @@ keys_take_marked(const struct keys *k, struct key_marks *m,
 		return;
 	}
 	*list = m->room;
-	m->room = (struct key_list){.count = 0};
+	m->room = (struct key_list){};
 	for (i = 0; i < k->row_count; i++) {
 		if (is_marked(k, m, i))
 			key_list_add(list, entry_of(k, &k->rows[i]));
@@ -798,7 +798,7 @@ keys_decode(struct keys *k, struct slice text)
 
 	for (; text.len > 0; text.data += len, text.len -= len) {
 		newline = memchr(text.data, '\n', text.len);
-		if (newline == NULL)
+		if (newline == nullptr)
 			return false;
 		len = (size_t)(newline + 1 - text.data);
 		if (!decode_row(k, (struct slice){text.data, len - 1}))

@@ -16,7 +16,7 @@
 struct keys;
 
 struct keys *keys_new(void);
-void keys_free(struct keys *k); /* `k` may be NULL. */
+void keys_free(struct keys *k); /* `k` may be null. */
 
 /* Update the table with an applied line, if it has a key or delivers a delayed
  * entry, and is not a repeat. Lines must come in index order. */
@@ -86,7 +86,7 @@ struct key_lease {
 uint32_t keys_owner(struct slice name);
 /* All leases, in no particular order; valid until the next keys_note(). */
 struct key_lease *keys_leases(struct keys *k, size_t *count);
-/* The lease of a key; NULL: it has none. */
+/* The lease of a key; null: it has none. */
 struct key_lease *keys_lease(struct keys *k, struct slice key);
 struct slice keys_lease_key(const struct keys *k, const struct key_lease *l,
 			    struct key_entry *entry);
@@ -112,7 +112,7 @@ void keys_select(const struct keys *k, const struct key_pattern *p,
  * fields, and the others with zeros. */
 struct key_marks {
 	const struct key_pattern *pattern;
-	/* If not NULL, it must accept the key, too. */
+	/* If not null, it must accept the key, too. */
 	bool (*accepts)(const char *filter, struct slice key);
 	const char *filter;
 	size_t most;     /* Only so many keys: those that were written last. */

@@ -42,7 +42,7 @@ machine_new(struct history *history, struct sessions *sessions)
 void
 machine_free(struct machine *m)
 {
-	if (m == NULL)
+	if (m == nullptr)
 		return;
 	history_free(m->history);
 	sessions_free(m->sessions);
@@ -94,7 +94,7 @@ apply_one(struct machine *m, struct slice lines, rk_index index,
 			index);
 	*reply = (struct machine_reply){
 		.verdict = SESSION_FRESH, .index = index, .at = at};
-	if (line->session != NULL)
+	if (line->session != nullptr)
 		reply->verdict = sessions_note(m->sessions, line->session,
 					       line->session_len, line->seq,
 					       index, &reply->index);
@@ -122,7 +122,7 @@ prepare(struct machine *m, struct slice lines, uint64_t count,
 	struct rk_error *err)
 {
 	rk_index first = history_last(m->history) + 1;
-	struct line line = {.index = 0};
+	struct line line = {};
 
 	m->replies = mem_grow(m->replies, &m->reply_cap, (size_t)count,
 			      sizeof m->replies[0]);
@@ -160,7 +160,7 @@ machine_apply(struct machine *m, struct slice lines, uint64_t count,
 	if (history_append(m->history, text, count, err))
 		return err->code;
 	history_note_times(m->history, from, m->times);
-	if (replies != NULL)
+	if (replies != nullptr)
 		memcpy(replies, m->replies, (size_t)count * sizeof *replies);
 	m->pending = 0;
 	m->pending_len = 0;

@@ -27,12 +27,12 @@ struct machine_reply {
 
 /* Takes ownership of `history` and `sessions`. The caller frees the result. */
 struct machine *machine_new(struct history *history, struct sessions *sessions);
-void machine_free(struct machine *m); /* `m` may be NULL. */
+void machine_free(struct machine *m); /* `m` may be null. */
 
 /* Apply the next `count` entries. Their lines must be canonical: made by
  * line_encode() or checked by line_scan(), and with a correct checksum if they
  * were read from a disk. So only their headers are read here. `replies` gets
- * one reply for each entry; it may be NULL. Errors:
+ * one reply for each entry; it may be null. Errors:
  *
  *   RK_REJECTED  the disk is full
  *   RK_FAILED    writing failed for another reason
@@ -41,10 +41,10 @@ void machine_free(struct machine *m); /* `m` may be NULL. */
  *     of the history, and no snapshot may be taken.
  *   RK_CORRUPT   a line is not valid or does not have the next index; the
  *     machine can no longer be used */
-RK_CHECKED enum rk_code machine_apply(struct machine *m, struct slice lines,
-				      uint64_t count,
-				      struct machine_reply *replies,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code machine_apply(struct machine *m, struct slice lines,
+					 uint64_t count,
+					 struct machine_reply *replies,
+					 struct rk_error *err);
 
 /* Whether machine_apply() failed and must be called again. */
 bool machine_is_pending(const struct machine *m);

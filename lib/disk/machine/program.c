@@ -63,16 +63,16 @@ log_lines(struct program_logger *l, struct bytes *text, bool is_all)
 	while (at < text->len) {
 		len = text->len - at;
 		end = memchr(text->data + at, '\n', len);
-		if (end != NULL)
+		if (end != nullptr)
 			len = (size_t)(end - text->data) - at;
 		else if (len < LINE_BYTES && !is_all)
 			break;
 		if (len > LINE_BYTES) {
 			len = LINE_BYTES;
-			end = NULL;
+			end = nullptr;
 		}
 		log_line(l, text->data + at, len);
-		at += len + (end != NULL);
+		at += len + (end != nullptr);
 	}
 	bytes_consume(text, at);
 }
@@ -82,7 +82,7 @@ run_logger(void *arg)
 {
 	struct program_logger *l = arg;
 	struct pollfd polls[2] = {{l->out, POLLIN, 0}, {l->quit, POLLIN, 0}};
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	int n;
 
 	do {
@@ -92,7 +92,7 @@ run_logger(void *arg)
 	} while (polls[1].revents == 0);
 	log_lines(l, &text, true);
 	bytes_close(&text);
-	return NULL;
+	return nullptr;
 }
 
 static enum rk_code
@@ -108,7 +108,7 @@ logger_open(struct program_logger *l, struct rk_error *err)
 	l->trace = (struct trace){.fd = STDERR_FILENO,
 				  .level = TRACE_INFO,
 				  .name = program_invocation_short_name,
-				  .erases = term != NULL &&
+				  .erases = term != nullptr &&
 					    strcmp(term, "dumb") != 0 &&
 					    isatty(STDERR_FILENO) == 1};
 	l->to = &l->trace;
@@ -134,7 +134,7 @@ static void
 logger_close(struct program_logger *l)
 {
 	wake(l->quit);
-	pthread_join(l->thread, NULL);
+	pthread_join(l->thread, nullptr);
 	close(l->out);
 	close(l->in);
 	close(l->quit);
@@ -184,21 +184,21 @@ static enum rk_code
 send_command(struct program *p, const char *text, struct rk_error *err)
 {
 	static char sh[] = "/bin/sh", option[] = "-c";
-	struct bytes line = {.data = NULL};
+	struct bytes line = {};
 	const char *at;
 	enum rk_code rc;
 
-	while ((at = strstr(text, "%f")) != NULL) {
+	while ((at = strstr(text, "%f")) != nullptr) {
 		bytes_append(&line, text, (size_t)(at - text));
 		bytes_append_text(&line, STATE_FILE);
 		text = at + 2;
 	}
 	bytes_append(&line, text, strlen(text) + 1);
 	rc = p->config.reply == RK_REPLY_ONE_SHOT
-		     ? program_run(
-			       p,
-			       (char *[]){sh, option, (char *)line.data, NULL},
-			       -1, -1, err)
+		     ? program_run(p,
+				   (char *[]){sh, option, (char *)line.data,
+					      nullptr},
+				   -1, -1, err)
 		     : program_request(p, (const char *)line.data, err);
 	bytes_close(&line);
 	return rc;
@@ -221,9 +221,9 @@ program_save(void *user, int fd, struct rk_error *err)
 	enum rk_code rc;
 	int dir, file;
 
-	if (p->config.save == NULL)
-		return program_run(p, (char *[]){tar, how, all, NULL}, -1, fd,
-				   err);
+	if (p->config.save == nullptr)
+		return program_run(p, (char *[]){tar, how, all, nullptr}, -1,
+				   fd, err);
 	if (open_dir(p, &dir, err))
 		return err->code;
 	unlinkat(dir, STATE_FILE, 0);
@@ -254,8 +254,9 @@ program_load(void *user, int fd, struct rk_error *err)
 	enum rk_code rc;
 	int dir, file;
 
-	if (p->config.load == NULL)
-		return program_run(p, (char *[]){tar, how, NULL}, fd, -1, err);
+	if (p->config.load == nullptr)
+		return program_run(p, (char *[]){tar, how, nullptr}, fd, -1,
+				   err);
 	if (open_dir(p, &dir, err))
 		return err->code;
 	file = openat(dir, STATE_FILE,
@@ -310,9 +311,9 @@ static char *
 absolute_path(const char *before, const char *path)
 {
 	char here[PATH_MAX] = "";
-	struct bytes absolute = {.data = NULL};
+	struct bytes absolute = {};
 
-	if (path[0] != '/' && getcwd(here, sizeof here) != NULL)
+	if (path[0] != '/' && getcwd(here, sizeof here) != nullptr)
 		bytes_printf(&absolute, "%s%s/%s", before, here, path);
 	else
 		bytes_printf(&absolute, "%s%s", before, path);
@@ -327,11 +328,11 @@ copy_command(struct program *p)
 	char *const *command = p->config.command;
 	size_t count = 0;
 
-	while (command[count] != NULL)
+	while (command[count] != nullptr)
 		count++;
 	p->command = mem_alloc(count + 1, sizeof *p->command);
 	memcpy(p->command, command, count * sizeof *command);
-	p->command[0] = strchr(command[0], '/') != NULL
+	p->command[0] = strchr(command[0], '/') != nullptr
 				? absolute_path("", command[0])
 				: mem_strdup(command[0]);
 }
@@ -341,17 +342,18 @@ set_functions(struct program *p)
 {
 	const struct rk_program *config = &p->config;
 	bool is_once = config->reply == RK_REPLY_ONE_SHOT;
-	bool is_dir = is_once && config->save == NULL && config->load == NULL;
-	bool is_file = config->reply != RK_REPLY_NONE && config->save != NULL &&
-		       config->load != NULL;
+	bool is_dir =
+		is_once && config->save == nullptr && config->load == nullptr;
+	bool is_file = config->reply != RK_REPLY_NONE &&
+		       config->save != nullptr && config->load != nullptr;
 
 	p->machine = (struct rk_machine){
 		.user = p,
 		.begin = begin,
 		.apply = is_once ? program_once_apply : program_apply,
-		.save = is_dir || is_file ? program_save : NULL,
-		.load = is_dir || is_file ? program_load : NULL,
-		.query = config->query != NULL ? program_query : NULL,
+		.save = is_dir || is_file ? program_save : nullptr,
+		.load = is_dir || is_file ? program_load : nullptr,
+		.query = config->query != nullptr ? program_query : nullptr,
 		.stop = stop,
 		.name = is_dir ? "folder" : "file",
 		.version = 1,
@@ -361,17 +363,18 @@ set_functions(struct program *p)
 static enum rk_code
 check_config(const struct rk_program *config, struct rk_error *err)
 {
-	if (config->command == NULL || config->command[0] == NULL)
+	if (config->command == nullptr || config->command[0] == nullptr)
 		return error_set(err, RK_USAGE, "a program needs a command");
 	/* "" would be the working directory, which would then be emptied. */
-	if (config->dir == NULL || config->dir[0] == '\0')
+	if (config->dir == nullptr || config->dir[0] == '\0')
 		return error_set(err, RK_USAGE, "a program needs a directory");
 	if ((unsigned)config->reply > RK_REPLY_ONE_SHOT)
 		return error_set(err, RK_USAGE,
 				 "%d is not an enum rk_program_reply",
 				 (int)config->reply);
 	if (config->reply == RK_REPLY_MARKER &&
-	    (config->marker == NULL || strstr(config->marker, "%m") == NULL))
+	    (config->marker == nullptr ||
+	     strstr(config->marker, "%m") == nullptr))
 		return error_set(
 			err, RK_USAGE,
 			"RK_REPLY_MARKER needs a marker that contains %%m");
@@ -394,7 +397,7 @@ rk_program_new(const struct rk_program *program)
 {
 	struct program *p = mem_alloc(1, sizeof *p);
 
-	pthread_mutex_init(&p->logger.lock, NULL);
+	pthread_mutex_init(&p->logger.lock, nullptr);
 	p->process = getpid();
 	if (check_config(program, &p->setup_error)) {
 		p->machine = (struct rk_machine){
@@ -428,7 +431,7 @@ program_check(const struct rk_machine *machine, struct rk_error *err)
 {
 	const struct program *p;
 
-	if (machine == NULL || machine->begin != begin)
+	if (machine == nullptr || machine->begin != begin)
 		return RK_OK;
 	p = machine->user;
 	if (p->setup_error.code)
@@ -441,7 +444,7 @@ program_trace_to(const struct rk_machine *machine, const struct trace *trace)
 {
 	struct program *p;
 
-	if (machine == NULL || machine->begin != begin)
+	if (machine == nullptr || machine->begin != begin)
 		return;
 	p = machine->user;
 	pthread_mutex_lock(&p->logger.lock);
@@ -455,7 +458,7 @@ rk_program_free(struct rk_machine *machine)
 	struct program *p = (struct program *)machine;
 
 	/* A child of fork() would kill the program of its parent. */
-	if (p == NULL || p->process != getpid())
+	if (p == nullptr || p->process != getpid())
 		return;
 	program_end(p);
 	if (p->setup_error.code == RK_OK)
@@ -464,7 +467,7 @@ rk_program_free(struct rk_machine *machine)
 	program_close(&p->stop);
 	bytes_close(&p->to_write);
 	bytes_close(&p->output);
-	if (p->command != NULL)
+	if (p->command != nullptr)
 		mem_free(p->command[0]);
 	mem_free(p->command);
 	mem_free(p->home);

@@ -86,11 +86,11 @@ struct program {
 /* ---- program.c ---- */
 
 /* If `machine` is from rk_program_new(), the error of that call. */
-RK_CHECKED enum rk_code program_check(const struct rk_machine *machine,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code program_check(const struct rk_machine *machine,
+					 struct rk_error *err);
 
 /* If `machine` is from rk_program_new(), send its messages to `trace` from now
- * on. NULL: discard them. */
+ * on. Null: discard them. */
 void program_trace_to(const struct rk_machine *machine,
 		      const struct trace *trace);
 
@@ -104,17 +104,18 @@ void program_trace(struct program_logger *l, enum trace_level level,
 void program_close(int *fd);
 
 /* Create a pipe to a child process. The end `ours` is non-blocking. */
-RK_CHECKED enum rk_code program_pipe(int ends[2], int ours,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code program_pipe(int ends[2], int ours,
+					struct rk_error *err);
 
 /* Kill all processes in the group. */
 void program_group_end(struct program_group *g);
 
 /* Start a command in the directory, with `files` as its descriptors 0 to 2. */
-RK_CHECKED enum rk_code program_spawn(const struct program *p,
-				      const struct program_group *g,
-				      char *const *command, const int files[3],
-				      pid_t *pid, struct rk_error *err);
+[[nodiscard]] enum rk_code program_spawn(const struct program *p,
+					 const struct program_group *g,
+					 char *const *command,
+					 const int files[3], pid_t *pid,
+					 struct rk_error *err);
 
 /* A descriptor that becomes readable when the process exits; or -1. */
 int program_exit_fd(pid_t pid);
@@ -131,14 +132,14 @@ void program_read(int *fd, struct bytes *to);
 
 /* Create the directory if it is missing, and empty it if `clears`. Then open
  * the program's group, whose guard holds a lock on the directory. */
-RK_CHECKED enum rk_code program_claim_dir(struct program *p, bool clears,
-					  struct rk_error *err);
+[[nodiscard]] enum rk_code program_claim_dir(struct program *p, bool clears,
+					     struct rk_error *err);
 
 /* Run a command that must succeed, in the directory. `in` and `out` are its
  * standard input and output; -1: none. */
-RK_CHECKED enum rk_code program_run(const struct program *p,
-				    char *const *command, int in, int out,
-				    struct rk_error *err);
+[[nodiscard]] enum rk_code program_run(const struct program *p,
+				       char *const *command, int in, int out,
+				       struct rk_error *err);
 
 /* The functions of struct rk_machine for RK_REPLY_ONE_SHOT, and for queries. */
 enum rk_code program_once_apply(void *user, const struct rk_entry *entries,
@@ -152,11 +153,12 @@ enum rk_code program_query(void *user, const void *question, size_t len,
 enum rk_code program_apply(void *user, const struct rk_entry *entries,
 			   size_t count, struct rk_replies *replies,
 			   struct rk_error *err);
-RK_CHECKED enum rk_code program_start(struct program *p, struct rk_error *err);
+[[nodiscard]] enum rk_code program_start(struct program *p,
+					 struct rk_error *err);
 void program_end(struct program *p);
 /* Send a line that is not an entry, and wait for the reply, which is ignored.
  */
-RK_CHECKED enum rk_code program_request(struct program *p, const char *text,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code program_request(struct program *p, const char *text,
+					   struct rk_error *err);
 
 #endif /* DISK_MACHINE_PROGRAM_H */

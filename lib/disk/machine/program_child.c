@@ -57,12 +57,12 @@ close_inherited(posix_spawn_file_actions_t *actions)
 	const struct dirent *item;
 	long fd;
 
-	while (dir != NULL && (item = readdir(dir)) != NULL) {
-		fd = strtol(item->d_name, NULL, 10);
+	while (dir != nullptr && (item = readdir(dir)) != nullptr) {
+		fd = strtol(item->d_name, nullptr, 10);
 		if (fd >= 3)
 			posix_spawn_file_actions_addclose(actions, (int)fd);
 	}
-	if (dir != NULL)
+	if (dir != nullptr)
 		closedir(dir);
 #endif
 }
@@ -75,7 +75,7 @@ spawn(const struct program *p, pid_t leader, char *const *command,
 	/* The same on all members, except for HOME. */
 	static char path[] = "PATH=/usr/local/bin:/usr/bin:/bin";
 	static char locale[] = "LC_ALL=C", zone[] = "TZ=UTC";
-	char *environment[] = {path, locale, zone, p->home, NULL};
+	char *environment[] = {path, locale, zone, p->home, nullptr};
 	posix_spawn_file_actions_t actions;
 	posix_spawnattr_t attributes;
 	sigset_t blocked, all;
@@ -125,7 +125,7 @@ group_open(const struct program *p, struct program_group *g, int lock,
 	static char sh[] = "/bin/sh", option[] = "-c";
 	static char text[] = "read -r _; kill -s KILL 0 # Ends a program with "
 			     "its raftkit member.";
-	char *const command[] = {sh, option, text, NULL};
+	char *const command[] = {sh, option, text, nullptr};
 	int ends[2], rc;
 
 	if (program_pipe(ends, 1, err))
@@ -152,7 +152,7 @@ program_group_end(struct program_group *g)
 		return;
 	/* The pid cannot be reused until the guard is reaped. */
 	kill(-g->guard, SIGKILL);
-	while (waitpid(g->guard, NULL, 0) < 0 && errno == EINTR)
+	while (waitpid(g->guard, nullptr, 0) < 0 && errno == EINTR)
 		continue;
 	close(g->lifeline);
 	unlock(&g->lock);
@@ -187,7 +187,7 @@ program_has_ended(pid_t pid, unsigned limit_ms, int *status)
 	       (ended < 0 && errno == EINTR)) {
 		if (clock_now_ms() >= until_ms)
 			return false;
-		poll(NULL, 0, POLL_MS);
+		poll(nullptr, 0, POLL_MS);
 	}
 	if (ended < 0)
 		*status = PROGRAM_STATUS_LOST;
@@ -257,7 +257,7 @@ clear(int fd, dev_t device)
 	DIR *dir = fdopendir(fd);
 	const struct dirent *entry;
 	struct stat s;
-	bool ok = dir != NULL && fstat(fd, &s) == 0;
+	bool ok = dir != nullptr && fstat(fd, &s) == 0;
 	int why;
 
 	if (ok && s.st_dev != device) {
@@ -267,7 +267,7 @@ clear(int fd, dev_t device)
 	/* It may lack write permission. */
 	if (ok && (s.st_mode & 0700) != 0700)
 		ok = fchmod(fd, 0700) == 0;
-	while (ok && (errno = 0, entry = readdir(dir)) != NULL) {
+	while (ok && (errno = 0, entry = readdir(dir)) != nullptr) {
 		if (strcmp(entry->d_name, ".") == 0 ||
 		    strcmp(entry->d_name, "..") == 0)
 			continue;
@@ -278,7 +278,7 @@ clear(int fd, dev_t device)
 	}
 	ok = ok && errno == 0;
 	why = errno;
-	if (dir != NULL)
+	if (dir != nullptr)
 		closedir(dir);
 	else
 		close(fd);
@@ -516,7 +516,7 @@ static enum rk_code
 apply_one(struct program *p, const struct rk_entry *entry, struct run *r,
 	  struct rk_replies *replies, struct rk_error *err)
 {
-	struct bytes reply = {.data = NULL};
+	struct bytes reply = {};
 	size_t len;
 
 	r->input = (struct slice){entry->data, entry->len};
@@ -568,12 +568,12 @@ program_query(void *user, const void *question, size_t len,
 	static char sh[] = "/bin/sh", option[] = "-c";
 	const struct program *p = user;
 	char *text = mem_strdup(p->config.query);
-	char *const command[] = {sh, option, text, NULL};
+	char *const command[] = {sh, option, text, nullptr};
 	struct run r = {.command = command,
 			.files = {-1, -1, -1},
 			.input = {question, len},
 			.limit_ms = QUERY_MS};
-	struct program_group group = {.guard = 0};
+	struct program_group group = {};
 	enum rk_code rc = p->setup_error.code;
 
 	if (rc)

@@ -83,7 +83,7 @@ is_sleeping(const struct program_child *c)
 	if (c->stat < 0 || pread(c->stat, text, sizeof text - 1, 0) <= 0)
 		return true;
 	end = strrchr(text, ')');
-	return end == NULL || end[1] == '\0' || end[2] != 'R';
+	return end == nullptr || end[1] == '\0' || end[2] != 'R';
 }
 
 static void
@@ -104,7 +104,7 @@ program_end(struct program *p)
 	if (p->child.pid == 0)
 		return;
 	kill(p->child.pid, SIGKILL); /* In case it left the group. */
-	while (waitpid(p->child.pid, NULL, 0) < 0 && errno == EINTR)
+	while (waitpid(p->child.pid, nullptr, 0) < 0 && errno == EINTR)
 		continue;
 	close_child(&p->child);
 }
@@ -143,7 +143,7 @@ add_marker(struct program *p)
 	if (p->config.reply != RK_REPLY_MARKER)
 		return;
 	at = strstr(marker, "%m");
-	assert(at != NULL);
+	assert(at != nullptr);
 	bytes_printf(&p->to_write, "%.*s%s%" PRIu64 "%s\n", (int)(at - marker),
 		     marker, p->mark, ++p->asked, at + 2);
 }
@@ -174,7 +174,7 @@ write_more(struct program *p)
 		return false;
 	p->written += (size_t)n;
 	end = at + n;
-	while ((at = memchr(at, '\n', (size_t)(end - at))) != NULL) {
+	while ((at = memchr(at, '\n', (size_t)(end - at))) != nullptr) {
 		p->lines_written++;
 		at++;
 	}
@@ -248,7 +248,7 @@ report_extra_output(struct program *p, size_t from, struct rk_error *err)
 	size_t len = p->output.len - from;
 	const char *end = memchr(text, '\n', len);
 
-	if (end != NULL)
+	if (end != nullptr)
 		len = (size_t)(end - text);
 	p->is_lockstep = true;
 	/* The output may have been caused by a slightly earlier entry. */
@@ -270,13 +270,13 @@ find_mark(struct program *p, const uint8_t *at, size_t left, size_t *len,
 {
 	const uint8_t *mark = memmem(at, left, p->mark, strlen(p->mark));
 	const uint8_t *end =
-		mark != NULL ? memchr(mark, '\n', left - (size_t)(mark - at))
-			     : NULL;
+		mark != nullptr ? memchr(mark, '\n', left - (size_t)(mark - at))
+				: nullptr;
 	char expected[24];
 	size_t digits;
 
 	*taken = 0;
-	if (end == NULL)
+	if (end == nullptr)
 		return RK_OK;
 	digits = (size_t)snprintf(expected, sizeof expected, "%" PRIu64,
 				  p->answered + 1);
@@ -320,9 +320,10 @@ find_reply(struct program *p, size_t from, size_t *len, size_t *taken,
 		return find_mark(p, at, left, len, taken, err);
 	end = memchr(at, '\n', left);
 	/* A partial reply to a partly written entry is allowed. */
-	if (p->answered == p->lines_written && (end != NULL || !is_mid_line(p)))
+	if (p->answered == p->lines_written &&
+	    (end != nullptr || !is_mid_line(p)))
 		return report_extra_output(p, from, err);
-	if (end != NULL) {
+	if (end != nullptr) {
 		p->answered++;
 		*taken = (size_t)(end + 1 - at);
 		*len = *taken - 1;
@@ -402,7 +403,7 @@ round_trip(struct program *p, size_t count, struct rk_replies *replies,
 		from = 0;
 		if (count > MANY && !write_more(p))
 			nanosleep(&(struct timespec){.tv_nsec = SLEEP_NS},
-				  NULL);
+				  nullptr);
 		rc = p->output.len > PROGRAM_REPLY_BYTES
 			     ? error_set(err, RK_FAILED,
 					 "%s: an answer of more than 8 MiB",
@@ -456,7 +457,7 @@ count_lines(const struct rk_entry *entries, size_t count)
 
 	for (i = 0; i < count; i++)
 		if (entries[i].len > 0 &&
-		    memchr(entries[i].data, '\n', entries[i].len) != NULL)
+		    memchr(entries[i].data, '\n', entries[i].len) != nullptr)
 			break;
 	return i;
 }

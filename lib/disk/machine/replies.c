@@ -17,7 +17,7 @@ rk_replies_new(void)
 void
 rk_replies_free(struct rk_replies *r)
 {
-	if (r == NULL)
+	if (r == nullptr)
 		return;
 	bytes_close(&r->data);
 	mem_free(r->sizes);

@@ -19,18 +19,18 @@
 #include "entry/line.h"
 
 #define BUCKETS 16384U /* A power of two above LIMIT_SESSIONS. */
-_Static_assert(BUCKETS > LIMIT_SESSIONS, "chains are short");
+static_assert(BUCKETS > LIMIT_SESSIONS, "chains are short");
 
 /* The maximum encoded sizes: a number has up to 16 digits, a hash 32/3
  * characters. The whole table may use half of a snapshot's header. */
 #define RUN_BYTES (3 * 16 + 5)
 #define SESSION_BYTES                                                          \
 	(LIMIT_SESSION_ID + 80 + LIMIT_SESSION_RUNS_SURE * RUN_BYTES)
-_Static_assert(LIMIT_SESSIONS *SESSION_BYTES +
-			       LIMIT_SESSION_RUNS_SPARE * RUN_BYTES +
-			       LIMIT_EXPIRED_SESSIONS * 11 <
-		       LIMIT_SNAPSHOT_HEAD_BYTES / 2,
-	       "a full table fits into a snapshot's header");
+static_assert(LIMIT_SESSIONS * SESSION_BYTES +
+			      LIMIT_SESSION_RUNS_SPARE * RUN_BYTES +
+			      LIMIT_EXPIRED_SESSIONS * 11 <
+		      LIMIT_SNAPSHOT_HEAD_BYTES / 2,
+	      "a full table fits into a snapshot's header");
 
 /* Numbers [seq, seq + count) were applied at [index, index + count). */
 struct run {
@@ -136,7 +136,7 @@ expired_has(const struct expired *e, uint64_t hash)
 static void
 expired_encode(const struct expired *e, struct bytes *out)
 {
-	struct bytes raw = {.data = NULL};
+	struct bytes raw = {};
 	size_t i;
 
 	bytes_reserve(&raw, e->count * HASH_BYTES);
@@ -153,7 +153,7 @@ expired_encode(const struct expired *e, struct bytes *out)
 static bool
 expired_decode(struct expired *e, const char *text)
 {
-	struct bytes raw = {.data = NULL};
+	struct bytes raw = {};
 	bool ok;
 	size_t at;
 
@@ -180,7 +180,7 @@ lookup(const struct sessions *s, const char *id, size_t len, uint64_t hash)
 {
 	struct session *one = s->buckets[hash & (BUCKETS - 1)];
 
-	while (one != NULL && !has_id(one, id, len))
+	while (one != nullptr && !has_id(one, id, len))
 		one = one->chain;
 	return one;
 }
@@ -188,11 +188,11 @@ lookup(const struct sessions *s, const char *id, size_t len, uint64_t hash)
 static void
 unlink_from_order(struct sessions *s, struct session *one)
 {
-	if (one->older != NULL)
+	if (one->older != nullptr)
 		one->older->newer = one->newer;
 	else
 		s->oldest = one->newer;
-	if (one->newer != NULL)
+	if (one->newer != nullptr)
 		one->newer->older = one->older;
 	else
 		s->newest = one->older;
@@ -202,8 +202,8 @@ static void
 link_as_newest(struct sessions *s, struct session *one)
 {
 	one->older = s->newest;
-	one->newer = NULL;
-	if (s->newest != NULL)
+	one->newer = nullptr;
+	if (s->newest != nullptr)
 		s->newest->newer = one;
 	else
 		s->oldest = one;
@@ -279,13 +279,13 @@ static struct session_found
 find_in(const struct session *one, uint64_t seq)
 {
 	size_t i = runs_up_to(one, seq);
-	const struct run *run = i > 0 ? &one->runs[i - 1] : NULL;
+	const struct run *run = i > 0 ? &one->runs[i - 1] : nullptr;
 	uint64_t left;
 
 	if (seq < one->floor)
 		return (struct session_found){.verdict = SESSION_OLD,
 					      .count = one->floor - seq};
-	if (run != NULL && seq - run->seq < run->count)
+	if (run != nullptr && seq - run->seq < run->count)
 		return (struct session_found){
 			.verdict = SESSION_REPEAT,
 			.index = run->index + (seq - run->seq),
@@ -317,15 +317,15 @@ static void
 remember(struct sessions *s, struct session *one, uint64_t seq, rk_index at)
 {
 	size_t i = runs_up_to(one, seq);
-	struct run *left = i > 0 ? &one->runs[i - 1] : NULL;
+	struct run *left = i > 0 ? &one->runs[i - 1] : nullptr;
 
-	if (left != NULL && left->seq + left->count == seq &&
+	if (left != nullptr && left->seq + left->count == seq &&
 	    left->index + left->count == at) {
 		left->count++;
 		return;
 	}
 	if (is_full(s, one)) {
-		if (left == NULL) {
+		if (left == nullptr) {
 			/* The new run would be the lowest. */
 			one->floor = seq + 1;
 			return;
@@ -355,9 +355,9 @@ sessions_new(void)
 void
 sessions_free(struct sessions *s)
 {
-	if (s == NULL)
+	if (s == nullptr)
 		return;
-	while (s->oldest != NULL)
+	while (s->oldest != nullptr)
 		expire_oldest(s);
 	mem_free(s);
 }
@@ -370,7 +370,7 @@ sessions_find(const struct sessions *s, const char *id, size_t id_len,
 	const struct session *one = lookup(s, id, id_len, hash);
 
 	assert(seq >= 1);
-	if (one != NULL)
+	if (one != nullptr)
 		return find_in(one, seq);
 	return (struct session_found){.verdict = find_unknown(s, hash, seq),
 				      .count = UINT64_MAX};
@@ -383,7 +383,7 @@ sessions_last(const struct sessions *s, const char *id, size_t id_len)
 	const struct session *one = lookup(s, id, id_len, hash);
 	const struct run *run;
 
-	if (one != NULL) {
+	if (one != nullptr) {
 		assert(one->run_count > 0);
 		run = &one->runs[one->run_count - 1];
 		return (struct session_last){SESSION_KNOWN,
@@ -397,7 +397,7 @@ sessions_last(const struct sessions *s, const char *id, size_t id_len)
 	return (struct session_last){.state = SESSION_KNOWN};
 }
 
-/* Find or create a session, and make it the most recently used one. NULL if all
+/* Find or create a session, and make it the most recently used one. Null if all
  * its numbers are SESSION_OLD. */
 static struct session *
 use(struct sessions *s, const char *id, size_t len, uint64_t seq)
@@ -406,17 +406,17 @@ use(struct sessions *s, const char *id, size_t len, uint64_t seq)
 	uint64_t hash;
 
 	/* Consecutive entries often belong to the same session. */
-	if (one != NULL && has_id(one, id, len))
+	if (one != nullptr && has_id(one, id, len))
 		return one;
 	hash = hash_bytes(id, len);
 	one = lookup(s, id, len, hash);
-	if (one != NULL) {
+	if (one != nullptr) {
 		unlink_from_order(s, one);
 		link_as_newest(s, one);
 		return one;
 	}
 	if (find_unknown(s, hash, seq) == SESSION_OLD)
-		return NULL;
+		return nullptr;
 	return add(s, id, len, hash);
 }
 
@@ -431,11 +431,11 @@ sessions_note(struct sessions *s, const char *id, size_t id_len, uint64_t seq,
 	assert(seq <= LIMIT_NUMBER);
 	if (later_is_session(id, id_len))
 		return SESSION_FRESH;
-	while (s->oldest != NULL &&
+	while (s->oldest != nullptr &&
 	       s->oldest->used + LIMIT_SESSION_IDLE_ENTRIES < at)
 		expire_oldest(s);
 	one = use(s, id, id_len, seq);
-	if (one == NULL)
+	if (one == nullptr)
 		return SESSION_OLD;
 	one->used = at;
 	found = find_in(one, seq);
@@ -487,7 +487,7 @@ sessions_encode(const struct sessions *s, struct bytes *out)
 	bytes_append_text(out, ",\"expired\":\"");
 	expired_encode(&s->expired, out);
 	bytes_append_text(out, "\",\"sessions\":[");
-	for (one = s->oldest; one != NULL; one = one->newer) {
+	for (one = s->oldest; one != nullptr; one = one->newer) {
 		if (one != s->oldest)
 			bytes_append_char(out, ',');
 		encode_one(one, out);
@@ -546,7 +546,7 @@ decode_runs(struct session *one, const json_t *runs, struct rk_error *err)
 static enum rk_code
 decode_one(struct sessions *s, const json_t *json, struct rk_error *err)
 {
-	rk_index before = s->newest != NULL ? s->newest->used : 0;
+	rk_index before = s->newest != nullptr ? s->newest->used : 0;
 	struct session *one;
 	json_t *runs;
 	uint64_t floor;
@@ -561,7 +561,7 @@ decode_one(struct sessions *s, const json_t *json, struct rk_error *err)
 		return err->code;
 	hash = hash_bytes(id, strlen(id));
 	if (!line_session_is_valid(id, strlen(id)) || floor < 1 ||
-	    lookup(s, id, strlen(id), hash) != NULL)
+	    lookup(s, id, strlen(id), hash) != nullptr)
 		return error_set(err, RK_CORRUPT,
 				 "invalid or duplicate id, or invalid floor");
 	if (used <= before)
@@ -606,7 +606,7 @@ sessions_decode(struct slice text, struct sessions **sessions,
 		struct rk_error *err)
 {
 	struct sessions *s = sessions_new();
-	json_t *root = NULL;
+	json_t *root = nullptr;
 	bool is_valid = json_read(text, LIMIT_SNAPSHOT_HEAD_BYTES, &root,
 				  err) == RK_OK &&
 			decode_all(s, root, err) == RK_OK;

@@ -45,7 +45,7 @@ enum session_verdict {
 };
 
 struct sessions *sessions_new(void);
-void sessions_free(struct sessions *s); /* `s` may be NULL. */
+void sessions_free(struct sessions *s); /* `s` may be null. */
 
 /* The status of a sequence number. It also applies to the `count` numbers from
  * this one on (UINT64_MAX: all later ones); repeats have consecutive
@@ -95,15 +95,15 @@ enum session_verdict sessions_note(struct sessions *s, const char *id,
  *
  * RK_CORRUPT if the JSON is not such a table. The caller frees `*sessions`. */
 void sessions_encode(const struct sessions *s, struct bytes *out);
-RK_CHECKED enum rk_code sessions_decode(struct slice text,
-					struct sessions **sessions,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code sessions_decode(struct slice text,
+					   struct sessions **sessions,
+					   struct rk_error *err);
 
 /* Like sessions_decode(), for the text in a snapshot's header, which may be
  * empty. */
-RK_CHECKED enum rk_code sessions_restore(struct slice text,
-					 struct sessions **sessions,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code sessions_restore(struct slice text,
+					    struct sessions **sessions,
+					    struct rk_error *err);
 
 size_t sessions_count(const struct sessions *s); /* Without expired ones. */
 

@@ -58,7 +58,7 @@ wait_for(const struct archive *a, uint64_t end, struct rk_error *err)
 		if (polls++ == REGROWN_MS / POLL_MS)
 			break;
 		before = size;
-		nanosleep(&pause, NULL);
+		nanosleep(&pause, nullptr);
 	}
 	error_set(err, RK_ABSENT,
 		  "%s: truncated at byte %" PRIu64 " while it was being read",
@@ -107,7 +107,7 @@ static enum rk_code
 last_newline(const struct archive *a, uint64_t end, uint64_t *after,
 	     struct rk_error *err)
 {
-	uint8_t *piece = mem_resize(NULL, PIECE, 1);
+	uint8_t *piece = mem_resize(nullptr, PIECE, 1);
 	enum rk_code rc = RK_OK;
 	const uint8_t *newline;
 	size_t len;
@@ -118,7 +118,7 @@ last_newline(const struct archive *a, uint64_t end, uint64_t *after,
 		if (rc)
 			break;
 		newline = memrchr(piece, '\n', len);
-		if (newline != NULL) {
+		if (newline != nullptr) {
 			*after = end - len + (uint64_t)(newline - piece) + 1;
 			break;
 		}
@@ -247,7 +247,7 @@ archive_open_until(const char *path, struct history_files *parts, rk_index last,
 			      .start = c.offset,
 			      .first = c.next,
 			      .reads_ahead = true};
-	*parts = (struct history_files){.count = 0};
+	*parts = (struct history_files){};
 	rc = find_size(a, &a->end, err);
 	while (!rc && c.next <= last) {
 		a->last_at = c.offset + c.at;
@@ -274,7 +274,7 @@ archive_close(struct archive *a)
 enum rk_code
 archive_sum(const struct archive *a, uint32_t *crc, struct rk_error *err)
 {
-	uint8_t *piece = mem_resize(NULL, PIECE, 1);
+	uint8_t *piece = mem_resize(nullptr, PIECE, 1);
 	enum rk_code rc = RK_OK;
 	uint64_t at;
 	size_t len;
@@ -350,7 +350,7 @@ void
 archive_cursor_close(struct archive_cursor *c)
 {
 	bytes_close(&c->buffer);
-	*c = (struct archive_cursor){.archive = NULL};
+	*c = (struct archive_cursor){};
 }
 
 /* Read more of the file into the buffer, after the unconsumed bytes. */
@@ -378,17 +378,17 @@ archive_next(struct archive_cursor *c, struct slice *text, struct line *line,
 {
 	const struct archive *a = c->archive;
 	uint64_t left = a->end - c->offset - c->at;
-	const uint8_t *newline = NULL;
+	const uint8_t *newline = nullptr;
 	size_t seen = 0;
 
-	*text = (struct slice){NULL, 0};
+	*text = (struct slice){nullptr, 0};
 	if (left == 0)
 		return RK_OK;
 	for (;;) {
 		if (c->at + seen < c->buffer.len)
 			newline = memchr(c->buffer.data + c->at + seen, '\n',
 					 c->buffer.len - c->at - seen);
-		if (newline != NULL)
+		if (newline != nullptr)
 			break;
 		seen = c->buffer.len - c->at;
 		if (seen == left || seen > LIMIT_LINE_BYTES)
@@ -422,7 +422,7 @@ is_same_entry(struct slice marked, struct slice text)
 static bool
 is_half_erased(struct slice marked, struct slice text)
 {
-	struct bytes plain = {.data = NULL};
+	struct bytes plain = {};
 	bool is_half;
 
 	if (marked.len < text.len)
@@ -446,7 +446,7 @@ archive_compare(const struct archive *a, struct archive_cursor *c,
 
 	if (index < a->first || index > a->last)
 		return RK_OK;
-	if (c->archive == NULL && archive_seek(a, index, c, err))
+	if (c->archive == nullptr && archive_seek(a, index, c, err))
 		return err->code;
 	if (archive_next(c, &other, &line, err))
 		return err->code;

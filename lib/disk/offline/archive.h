@@ -33,30 +33,30 @@ struct archive {
  * RK_ABSENT if there is no such file. RK_CORRUPT if it ends before `end`, or if
  * the bytes do not begin and end with a complete line. The caller closes
  * `*a`. */
-RK_CHECKED enum rk_code archive_open(const char *path, uint64_t start,
-				     uint64_t end, struct archive *a,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code archive_open(const char *path, uint64_t start,
+					uint64_t end, struct archive *a,
+					struct rk_error *err);
 /* Like archive_open(), for files that are open. `path` is for messages. */
-RK_CHECKED enum rk_code archive_open_parts(const char *path,
-					   const struct history_files *parts,
-					   uint64_t end, struct archive *a,
-					   struct rk_error *err);
+[[nodiscard]] enum rk_code archive_open_parts(const char *path,
+					      const struct history_files *parts,
+					      uint64_t end, struct archive *a,
+					      struct rk_error *err);
 /* Like archive_open_parts(), but only with the lines up to the entry `last`.
  * All of them are checked, and damage after them is ignored. Takes ownership of
  * `parts`. */
-RK_CHECKED enum rk_code archive_open_until(const char *path,
-					   struct history_files *parts,
-					   rk_index last, struct archive *a,
-					   struct rk_error *err);
+[[nodiscard]] enum rk_code archive_open_until(const char *path,
+					      struct history_files *parts,
+					      rk_index last, struct archive *a,
+					      struct rk_error *err);
 void archive_close(struct archive *a);
 
 /* Continue the checksum `*crc` over all lines. */
-RK_CHECKED enum rk_code archive_sum(const struct archive *a, uint32_t *crc,
-				    struct rk_error *err);
+[[nodiscard]] enum rk_code archive_sum(const struct archive *a, uint32_t *crc,
+				       struct rk_error *err);
 
 /* RK_CORRUPT unless the checksum of all lines is `crc`. */
-RK_CHECKED enum rk_code archive_verify(const struct archive *a, uint32_t crc,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code archive_verify(const struct archive *a, uint32_t crc,
+					  struct rk_error *err);
 
 /* A position in an archive, for sequential reading. The caller closes it. */
 struct archive_cursor {
@@ -70,27 +70,27 @@ struct archive_cursor {
 
 /* Seek to the line of the entry `index`, or to the first line if `index` is
  * before it, or to the end if it is after the last. */
-RK_CHECKED enum rk_code archive_seek(const struct archive *a, rk_index index,
-				     struct archive_cursor *c,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code archive_seek(const struct archive *a, rk_index index,
+					struct archive_cursor *c,
+					struct rk_error *err);
 /* Skip the lines that start before `offset`. */
-RK_CHECKED enum rk_code archive_skip(struct archive_cursor *c, uint64_t offset,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code archive_skip(struct archive_cursor *c,
+					uint64_t offset, struct rk_error *err);
 void archive_cursor_close(struct archive_cursor *c);
 
 /* Read the next line, which is valid until the next call; `*text` is empty at
  * the end. RK_CORRUPT if the line is not canonical or does not have the next
  * index; the message names byte and index. */
-RK_CHECKED enum rk_code archive_next(struct archive_cursor *c,
-				     struct slice *text, struct line *line,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code archive_next(struct archive_cursor *c,
+					struct slice *text, struct line *line,
+					struct rk_error *err);
 
 /* RK_CORRUPT if the archive has the entry `index` and it differs from `text`, a
  * line of the log. Call this for consecutive entries, with an initially zeroed
  * cursor. */
-RK_CHECKED enum rk_code archive_compare(const struct archive *a,
-					struct archive_cursor *c,
-					struct slice text, rk_index index,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code archive_compare(const struct archive *a,
+					   struct archive_cursor *c,
+					   struct slice text, rk_index index,
+					   struct rk_error *err);
 
 #endif /* DISK_OFFLINE_ARCHIVE_H */

@@ -49,7 +49,7 @@ enum rk_code
 rk_head_line(const void *data, size_t len, char line[RK_HEAD_LINE_BYTES],
 	     struct rk_error *err)
 {
-	struct chain_head head = {.first = 0};
+	struct chain_head head = {};
 	uint8_t hash[SECRET_HASH];
 	struct paper paper;
 	enum rk_code rc;
@@ -57,7 +57,7 @@ rk_head_line(const void *data, size_t len, char line[RK_HEAD_LINE_BYTES],
 	if (lazy_load(LAZY_GNUTLS, err))
 		return err->code;
 	rc = signed_head_decode((struct slice){data, len},
-				(struct slice){NULL, 0}, &head, err);
+				(struct slice){nullptr, 0}, &head, err);
 	paper.last = head.last;
 	signed_head_close(&head);
 	if (rc)
@@ -73,7 +73,7 @@ rk_head_line(const void *data, size_t len, char line[RK_HEAD_LINE_BYTES],
 static enum rk_code
 read_paper(const char *path, struct paper *paper, struct rk_error *err)
 {
-	struct bytes text = {0};
+	struct bytes text = {};
 	enum rk_code rc = trust_file_read(path, PAPER_FILE_BYTES, &text, err);
 
 	if (!rc &&
@@ -94,7 +94,7 @@ read_authority(const char *path, struct bytes *pem, struct rk_error *err)
 
 	if (trust_file_read(path, AUTHORITY_FILE_BYTES, pem, err))
 		return err->code = RK_USAGE;
-	if (memmem(pem->data, pem->len, label, strlen(label)) == NULL)
+	if (memmem(pem->data, pem->len, label, strlen(label)) == nullptr)
 		return error_set(err, RK_USAGE,
 				 "%s: no certificate in PEM format", path);
 	return RK_OK;
@@ -119,7 +119,7 @@ note_configuration(struct audit *a, const struct line *line)
 {
 	struct configuration members;
 	struct addresses addresses;
-	struct bytes data = {0};
+	struct bytes data = {};
 	struct rk_error ignored;
 
 	signed_erasures_note(&a->erasures, line);
@@ -150,7 +150,7 @@ collect(struct audit *a, struct rk_error *err)
 
 /* ---- the chain ---- */
 
-/* The last head before `end` whose hash begins with these bytes; or NULL. */
+/* The last head before `end` whose hash begins with these bytes; or null. */
 static struct found_head *
 find_head(const struct audit *a, size_t end, const uint8_t *hash, size_t len)
 {
@@ -158,7 +158,7 @@ find_head(const struct audit *a, size_t end, const uint8_t *hash, size_t len)
 		if (memcmp(a->heads[end].hash, hash, len) == 0)
 			return &a->heads[end];
 	}
-	return NULL;
+	return nullptr;
 }
 
 static enum rk_code
@@ -179,7 +179,7 @@ follow_chain(const struct audit *a, struct found_head *f, struct rk_error *err)
 {
 	rk_index last = a->paper.last;
 
-	while (f != NULL && last >= a->reader->first) {
+	while (f != nullptr && last >= a->reader->first) {
 		if (decode(a, f, err))
 			return err->code;
 		if (f->head.last != last) {
@@ -279,7 +279,7 @@ check_links(const struct audit *a, struct rk_error *err)
 
 		if (h->first > a->reader->first &&
 		    memcmp(h->previous, none, SECRET_HASH) != 0 &&
-		    find_head(a, i, h->previous, SECRET_HASH) == NULL)
+		    find_head(a, i, h->previous, SECRET_HASH) == nullptr)
 			return error_set(
 				err, RK_CORRUPT,
 				"%s: the head for the entries before %" PRIu64
@@ -297,12 +297,12 @@ report_erased(const struct audit *a, struct rk_head_result *result)
 
 	for (i = 0; i < a->gone_count; i++) {
 		e = signed_erasures_find(&a->erasures, a->gone[i]);
-		if (e == NULL || e->record <= a->paper.last) {
+		if (e == nullptr || e->record <= a->paper.last) {
 			result->erased_before++;
 			continue;
 		}
 		result->erased_since++;
-		if (a->what->erased != NULL)
+		if (a->what->erased != nullptr)
 			a->what->erased(a->what->user, e->index, e->record,
 					e->time_ms);
 	}
@@ -341,7 +341,7 @@ check_rest(const struct reader *r, struct rk_error *err)
 	if (r->is_backup)
 		return reader_check_backup(r, err);
 	/* A segment, or the header of a snapshot in a directory. */
-	if (lines->path == NULL || strcmp(lines->path, s->path) != 0)
+	if (lines->path == nullptr || strcmp(lines->path, s->path) != 0)
 		return report_rest(s->path, s->log.torn_bytes, err);
 	if (file_open(s->path, FILE_READ, &fd, err))
 		return err->code;
@@ -387,17 +387,17 @@ audit(struct audit *a, struct rk_head_result *result, struct rk_error *err)
 	rk_index first;
 
 	if (read_paper(what->head_file, &a->paper, err) ||
-	    (what->cacert != NULL &&
+	    (what->cacert != nullptr &&
 	     read_authority(what->cacert, &a->authority, err)) ||
 	    read_source(a, err))
 		return err->code;
 	f = find_head(a, a->count, a->paper.hash, PAPER_HASH);
-	if (f == NULL && a->reader->first <= a->paper.last)
+	if (f == nullptr && a->reader->first <= a->paper.last)
 		return report_no_head(a, err);
 	if (follow_chain(a, f, err) || compare_all(a, &first, err) ||
 	    check_links(a, err) || check_rest(a->reader, err))
 		return err->code;
-	if (f == NULL || first > a->paper.last) {
+	if (f == nullptr || first > a->paper.last) {
 		error_set(err, RK_REJECTED,
 			  "%s: nothing is verified: it begins with entry "
 			  "%" PRIu64 ", and has no whole block of this head",
@@ -421,15 +421,15 @@ rk_head_check(const struct rk_head_check *what, struct rk_head_result *result,
 	struct rk_error own; /* Also set on success, by absent files. */
 	enum rk_code rc;
 
-	*result = (struct rk_head_result){.first = 0};
+	*result = (struct rk_head_result){};
 	if (error_check_spare(what->spare, "rk_head_check", err) ||
 	    lazy_load(LAZY_GNUTLS, err))
 		return err->code;
-	if (what->source == NULL || what->head_file == NULL)
+	if (what->source == nullptr || what->head_file == nullptr)
 		return error_set(err, RK_USAGE,
 				 "a source and a head are needed");
 	rc = audit(&a, result, &own);
-	if (a.reader != NULL)
+	if (a.reader != nullptr)
 		rc = reader_check_unmoved(a.reader, a.reader->first, rc, &own);
 	if (rc == RK_ABSENT) /* A running member has removed a file. */
 		rc = own.code = RK_FAILED;

@@ -53,7 +53,7 @@ check_snapshot(struct source *s, struct snapshot_header *h,
 static enum rk_code
 check_header(struct check *c, const char *path, struct rk_error *err)
 {
-	struct snapshot_header h = {.bytes = 0};
+	struct snapshot_header h = {};
 	enum rk_code rc = snapshot_header_load(path, &h, err);
 
 	if (!rc)
@@ -84,7 +84,7 @@ check_snapshots(struct check *c, struct rk_error *err)
 		return rc == RK_ABSENT ? RK_OK : rc;
 	for (i = 0; i < count && !rc; i++) {
 		ending = strrchr(names[i] + 1, '.');
-		if (ending != NULL && strcmp(ending, ".json") == 0)
+		if (ending != nullptr && strcmp(ending, ".json") == 0)
 			rc = check_header(c, path_join(dir.text, names[i]).text,
 					  err);
 	}
@@ -106,7 +106,7 @@ check_history(struct check *c, struct rk_error *err)
 
 	if (source_open_archive(s, true, err))
 		return err->code;
-	if (s->archive.path == NULL)
+	if (s->archive.path == nullptr)
 		return RK_OK;
 	covered = s->archive;
 	/* A member that has received the snapshot but not yet installed it
@@ -172,7 +172,7 @@ static enum rk_code
 check_owner(const struct source *s, struct rk_error *err)
 {
 	struct path log_dir = path_join(s->path, LOG_DIR_NAME);
-	struct log_files files = {.count = 0};
+	struct log_files files = {};
 	enum rk_code rc = RK_CORRUPT;
 	size_t count;
 	int attempts;
@@ -227,7 +227,7 @@ check_log(struct check *c, struct rk_error *err)
 static uint64_t
 erasure_generation(struct source *s)
 {
-	struct erased_list list = {.count = 0};
+	struct erased_list list = {};
 	struct rk_error ignored;
 	uint64_t generation = 0;
 

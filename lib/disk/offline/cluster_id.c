@@ -24,7 +24,7 @@ cluster_id_derive(const char *name, const struct configuration *c,
 		  const struct addresses *a, const char *origin,
 		  char text[STORE_ID_TEXT])
 {
-	struct bytes seed = {0};
+	struct bytes seed = {};
 	size_t i;
 
 	bytes_append_text(&seed, name);
@@ -40,7 +40,7 @@ cluster_id_derive(const char *name, const struct configuration *c,
 void
 cluster_id_origin(const struct snapshot_header *h, char text[STORE_ID_TEXT])
 {
-	struct bytes seed = {0};
+	struct bytes seed = {};
 
 	bytes_printf(&seed, "%s %" PRIu64 "-%" PRIu64 " %" PRIu64 " %" PRIu32,
 		     h->cluster, h->meta.last.index, h->meta.last.term,

@@ -118,7 +118,7 @@ enum rk_code
 rk_diff_erased(const char *path_a, const char *path_b, struct rk_difference *d,
 	       uint64_t *only_a, uint64_t *only_b, struct rk_error *err)
 {
-	struct reader *a = NULL, *b = NULL;
+	struct reader *a = nullptr, *b = nullptr;
 	struct rk_error own; /* Also set by a step that is retried. */
 	enum rk_code rc = RK_OK;
 

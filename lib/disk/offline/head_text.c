@@ -64,10 +64,10 @@ digit_of(uint32_t c)
 		return '0';
 	if (c == 'I' || c == 'L')
 		return '1';
-	if (c > 0 && c < 0x80 && strchr(alphabet, (int)c) != NULL)
+	if (c > 0 && c < 0x80 && strchr(alphabet, (int)c) != nullptr)
 		return (char)c;
 	if (c > 0 && c < 0x80)
-		return strchr(" \t\r\n-_.,:'\"", (int)c) != NULL ? ' ' : 0;
+		return strchr(" \t\r\n-_.,:'\"", (int)c) != nullptr ? ' ' : 0;
 	if ((c >= 0x2000 && c <= 0x206f) || c == 0xa0 || c == 0xad ||
 	    c == 0x2212 || c == 0x3000 || c == 0xfeff)
 		return ' ';
@@ -117,7 +117,7 @@ decode(const char *text, size_t len, struct paper *p, struct rk_error *err)
 				 "index and nine groups of four",
 				 len);
 	digits = text + len - DIGITS;
-	*p = (struct paper){.last = 0};
+	*p = (struct paper){};
 	for (i = 0; i < HASH_DIGITS * 5; i++) {
 		long value = strchr(alphabet, digits[i / 5]) - alphabet;
 
@@ -137,7 +137,7 @@ decode(const char *text, size_t len, struct paper *p, struct rk_error *err)
 enum rk_code
 head_text_read(struct slice text, struct paper *p, struct rk_error *err)
 {
-	struct bytes utf8 = {0}, digits = {0};
+	struct bytes utf8 = {}, digits = {};
 	enum rk_code rc;
 
 	if (text.len >= 2 &&

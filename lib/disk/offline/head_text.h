@@ -25,7 +25,7 @@ void head_text_write(const struct paper *p, char line[RK_HEAD_LINE_BYTES]);
 /* Read a line that head_text_write() has written, whatever its case, blanks,
  * dashes and line breaks. Text from `#` to the end of a line is a comment.
  * RK_USAGE says what is wrong. */
-RK_CHECKED enum rk_code head_text_read(struct slice text, struct paper *p,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code head_text_read(struct slice text, struct paper *p,
+					  struct rk_error *err);
 
 #endif /* DISK_OFFLINE_HEAD_TEXT_H */

@@ -42,7 +42,7 @@ read_before(const struct saved *s, uint64_t end, size_t len, struct bytes *out,
 
 	out->len = 0;
 	to = bytes_reserve(out, len);
-	if (s->unpack != NULL
+	if (s->unpack != nullptr
 		    ? unpack_read_at(s->fd, to, len, at, &out->len, err)
 		    : file_read_at(s->fd, to, len, at, &out->len, err))
 		return error_wrap(err, "%s", s->name);
@@ -58,11 +58,12 @@ read_last(const struct saved *s, struct bytes *text, struct slice *last,
 	  struct rk_error *err)
 {
 	const struct snapshot_header *h = &s->header;
-	const uint8_t *newline = NULL;
+	const uint8_t *newline = nullptr;
 	struct line line;
 	size_t len = 0;
 
-	while (newline == NULL && len < h->bytes && len <= LIMIT_LINE_BYTES) {
+	while (newline == nullptr && len < h->bytes &&
+	       len <= LIMIT_LINE_BYTES) {
 		len = 2 * len + FIRST_READ_BYTES;
 		if (len > h->bytes)
 			len = (size_t)h->bytes;
@@ -70,7 +71,7 @@ read_last(const struct saved *s, struct bytes *text, struct slice *last,
 			return err->code;
 		newline = memrchr(text->data, '\n', len - 1);
 	}
-	last->data = newline != NULL ? newline + 1 : text->data;
+	last->data = newline != nullptr ? newline + 1 : text->data;
 	last->len = len - (size_t)(last->data - text->data);
 	if (len == 0 || !line_scan(last->data, last->len, true, &line) ||
 	    line.index != h->meta.last.index)
@@ -85,8 +86,8 @@ find_last(const struct saved *newer, const struct saved *older, bool *is_found,
 	  struct rk_error *err)
 {
 	uint64_t end = snapshot_end(&older->header);
-	struct bytes theirs = {0}, ours = {0};
-	struct slice last = {0};
+	struct bytes theirs = {}, ours = {};
+	struct slice last = {};
 	enum rk_code rc = read_last(older, &theirs, &last, err);
 
 	*is_found = !rc && end <= snapshot_end(&newer->header) &&
@@ -155,7 +156,7 @@ keeps_majority(const struct snapshot_header *newer,
 		return false;
 	for (m = then.members; m < then.members + then.count; m++) {
 		same = addresses_member(&now, m->id);
-		kept += same != NULL && same->incarnation[0] != '\0' &&
+		kept += same != nullptr && same->incarnation[0] != '\0' &&
 			(strcmp(m->incarnation, same->incarnation) == 0 ||
 			 is_founder(older, &then, same));
 	}

@@ -27,8 +27,8 @@ struct reading {
 	unsigned types;
 	bool repeats;
 	struct sums_times times;
-	const struct key_pattern *wanted; /* NULL: with any key, or none. */
-	const char *by;                   /* NULL: with any author, or none. */
+	const struct key_pattern *wanted; /* Null: with any key, or none. */
+	const char *by;                   /* Null: with any author, or none. */
 	uint64_t skip;  /* The number of selected entries to skip. */
 	uint64_t count; /* Selected entries that visit() has seen. */
 };
@@ -56,10 +56,10 @@ reader_next(struct reader_cursor *c, struct rk_error *err)
 	struct archive_cursor *a = &c->archive;
 	bool canonical;
 
-	if (a->archive == NULL &&
+	if (a->archive == nullptr &&
 	    archive_seek(&r->source.archive, c->from, a, err))
 		return err->code;
-	if (c->times != NULL &&
+	if (c->times != nullptr &&
 	    archive_skip(
 		    a, sums_find_times(&r->sums, a->offset + a->at, *c->times),
 		    err))
@@ -102,8 +102,8 @@ is_selected(const struct reading *g, const struct line *line)
 	       line->time_ms >= g->times.first_ms &&
 	       line->time_ms <= g->times.last_ms &&
 	       author_pattern_has(g->by, line->by) &&
-	       (g->wanted != NULL ? has_wanted_key(g->wanted, line)
-				  : g->repeats || !line_is_reserved(line));
+	       (g->wanted != nullptr ? has_wanted_key(g->wanted, line)
+				     : g->repeats || !line_is_reserved(line));
 }
 
 /* Fill `entry` from a line. Its pointers are valid until the next call. */
@@ -125,7 +125,7 @@ fill_entry(struct reader *r, struct slice text, const struct line *line,
 		.line_len = text.len,
 		.node = r->source.identity.node,
 	};
-	if (line->session != NULL) {
+	if (line->session != nullptr) {
 		memcpy(r->session, line->session, line->session_len);
 		r->session[line->session_len] = '\0';
 		entry->session = r->session;
@@ -135,7 +135,7 @@ fill_entry(struct reader *r, struct slice text, const struct line *line,
 		return;
 	}
 	if (!line->base64 &&
-	    memchr(line->data.data, '\\', line->data.len) == NULL)
+	    memchr(line->data.data, '\\', line->data.len) == nullptr)
 		return; /* The data in the line need no decoding. */
 	r->data.len = 0;
 	line_decode_data(line, &r->data);
@@ -321,7 +321,7 @@ static void
 deliver_original(struct reading *g, const struct key_entry *row,
 		 struct slice text, const struct line *line)
 {
-	struct bytes unpacked = {.data = NULL};
+	struct bytes unpacked = {};
 	struct rk_entry entry;
 	struct line original;
 
@@ -428,7 +428,7 @@ rk_reader_read(struct rk_reader *handle, const struct rk_read *what,
 	       bool (*entry)(void *user, const struct rk_entry *entry),
 	       void *user, struct rk_error *err)
 {
-	const struct rk_key_read all = {.key = NULL};
+	const struct rk_key_read all = {};
 
 	return rk_reader_read_keys(handle, what, &all, entry, user, err);
 }
@@ -439,7 +439,7 @@ rk_reader_read(struct rk_reader *handle, const struct rk_read *what,
 static bool
 add_key(void *user, const struct rk_entry *entry)
 {
-	struct line line = {.len = 0};
+	struct line line = {};
 
 	if (line_step(entry->line, entry->line_len, &line)) {
 		line.repeat = entry->repeat;
@@ -458,7 +458,7 @@ deliver_row(struct reading *g, const struct key_entry *row, struct slice text,
 	struct line_keyed keyed = {.key.data = (const uint8_t *)key,
 				   .ttl_ms = line->ttl_ms,
 				   .by = line->by};
-	struct bytes original = {.data = NULL};
+	struct bytes original = {};
 	struct rk_entry entry;
 
 	if ((g->types >> line->type & 1) == 0 ||
@@ -486,7 +486,7 @@ read_latest(struct reading *g, const struct rk_read *what, struct rk_error *err)
 					     1U << RK_ENTRY_GONE |
 					     1U << RK_ENTRY_DELETE,
 				    .repeats = true};
-	struct key_list list = {.count = 0};
+	struct key_list list = {};
 	struct keys *keys = keys_new();
 	const rk_index first = g->r->first;
 	struct rk_error why;
@@ -518,9 +518,10 @@ rk_reader_read_by(struct rk_reader *handle, const struct rk_read *what,
 
 	if (author_pattern_check(by, err))
 		return err->code;
-	if (keys->key != NULL || keys->latest) {
+	if (keys->key != nullptr || keys->latest) {
 		if (key_pattern_read_glob(
-			    &pattern, keys->key != NULL ? keys->key : "*", err))
+			    &pattern, keys->key != nullptr ? keys->key : "*",
+			    err))
 			return err->code;
 		g.wanted = &pattern;
 	}
@@ -544,7 +545,7 @@ rk_reader_read_keys(struct rk_reader *handle, const struct rk_read *what,
 		    bool (*entry)(void *user, const struct rk_entry *entry),
 		    void *user, struct rk_error *err)
 {
-	return rk_reader_read_by(handle, what, keys, NULL, entry, user, err);
+	return rk_reader_read_by(handle, what, keys, nullptr, entry, user, err);
 }
 
 /* ---- metadata ---- */

@@ -74,12 +74,12 @@ reader_handle(struct reader *r)
 	return (struct rk_reader *)r;
 }
 
-RK_CHECKED enum rk_code reader_open(const char *path, bool checks_all,
-				    struct reader **r, struct rk_error *err);
+[[nodiscard]] enum rk_code reader_open(const char *path, bool checks_all,
+				       struct reader **r, struct rk_error *err);
 
 /* If the source is a backup, compare the whole file with its checksums. */
-RK_CHECKED enum rk_code reader_check_backup(const struct reader *r,
-					    struct rk_error *err);
+[[nodiscard]] enum rk_code reader_check_backup(const struct reader *r,
+					       struct rk_error *err);
 
 /* Add the next line of a log. */
 void sums_add_logged(struct logged *l, struct slice text, rk_index index);
@@ -99,7 +99,7 @@ struct reader_cursor {
 	const struct reader *reader;
 	rk_index
 		from; /* Start here, or at the first existing entry after it. */
-	/* If not NULL, skip blocks that have no entries in this time range. */
+	/* If not null, skip blocks that have no entries in this time range. */
 	const struct sums_times *times;
 	struct archive_cursor archive;
 	size_t at; /* Offset in the tail. */
@@ -109,8 +109,8 @@ struct reader_cursor {
 };
 
 /* Advance to the first or next entry, which is valid until the next call. */
-RK_CHECKED enum rk_code reader_next(struct reader_cursor *c,
-				    struct rk_error *err);
+[[nodiscard]] enum rk_code reader_next(struct reader_cursor *c,
+				       struct rk_error *err);
 
 /* Compare the block around the cursor's entry with its checksum, unless the log
  * has that entry. Damage is only noted, so that a read still delivers what is
@@ -118,15 +118,15 @@ RK_CHECKED enum rk_code reader_next(struct reader_cursor *c,
 void reader_check_line(struct reader *r, const struct reader_cursor *c);
 
 /* Call this after a read: RK_CORRUPT if its entries may have been damaged. */
-RK_CHECKED enum rk_code reader_check_read(struct reader *r,
-					  struct rk_error *err);
+[[nodiscard]] enum rk_code reader_check_read(struct reader *r,
+					     struct rk_error *err);
 
 /* ---- a running member: reader_moved.c ---- */
 
 /* The data directory that `file` is in, if it is one of a member's files. */
 struct path reader_home(const char *file);
 
-/* The part of `parts` that is the open file `fd`; or NULL. */
+/* The part of `parts` that is the open file `fd`; or null. */
 const struct part *reader_find_part(const struct history_files *parts, int fd);
 
 /* Whether `path` is a file of a member's history, and no snapshot lacks lines.
@@ -136,14 +136,14 @@ bool reader_may_be_empty(const char *path);
 /* Return `rc`, the result of a read. But instead of RK_CORRUPT, return
  * RK_ABSENT if the source is a file that its member has removed, or whose first
  * entries it has freed. */
-RK_CHECKED enum rk_code reader_check_file(const struct reader *r,
-					  enum rk_code rc,
-					  struct rk_error *err);
+[[nodiscard]] enum rk_code reader_check_file(const struct reader *r,
+					     enum rk_code rc,
+					     struct rk_error *err);
 
 /* Like reader_check_file(); also RK_ABSENT if the source is a directory that no
  * longer begins at the entry `first`. */
-RK_CHECKED enum rk_code reader_check_unmoved(const struct reader *r,
-					     rk_index first, enum rk_code rc,
-					     struct rk_error *err);
+[[nodiscard]] enum rk_code reader_check_unmoved(const struct reader *r,
+						rk_index first, enum rk_code rc,
+						struct rk_error *err);
 
 #endif /* DISK_OFFLINE_READER_H */

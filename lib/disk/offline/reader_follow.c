@@ -218,8 +218,8 @@ read_latest(struct watcher *f, struct rk_error *err)
 	if (rest.types == 0)
 		rest.types = 1U << RK_ENTRY_DATA | 1U << RK_ENTRY_DELETE;
 	f->what = rest;
-	f->keys = (struct rk_key_read){.key = f->keys.key != NULL ? f->keys.key
-								  : "*"};
+	f->keys = (struct rk_key_read){
+		.key = f->keys.key != nullptr ? f->keys.key : "*"};
 	return RK_OK;
 }
 
@@ -246,7 +246,7 @@ rk_reader_follow_by(struct rk_reader *handle, const struct rk_read *what,
 	/* Check the patterns here, because a read that fails is retried. */
 	if (source_check_history(&r->source, err) ||
 	    author_pattern_check(by, err) ||
-	    (keys->key != NULL &&
+	    (keys->key != nullptr &&
 	     key_pattern_read_glob(&ignored, keys->key, err)) ||
 	    (keys->latest && read_latest(&f, err)))
 		return err->code;
@@ -260,7 +260,7 @@ rk_reader_follow_by(struct rk_reader *handle, const struct rk_read *what,
 	       sizeof f.incarnation);
 	rc = retry_once(&f, read_new(&f, &why));
 	while (!rc && !is_done(&f) && idle(user)) {
-		nanosleep(&pause, NULL);
+		nanosleep(&pause, nullptr);
 		rc = retry_once(&f, poll_history(&f, &why));
 	}
 	if (rc)
@@ -275,8 +275,8 @@ rk_reader_follow_keys(struct rk_reader *handle, const struct rk_read *what,
 		      bool (*idle)(void *user), void *user,
 		      struct rk_error *err)
 {
-	return rk_reader_follow_by(handle, what, keys, NULL, entry, idle, user,
-				   err);
+	return rk_reader_follow_by(handle, what, keys, nullptr, entry, idle,
+				   user, err);
 }
 
 enum rk_code
@@ -284,7 +284,7 @@ rk_reader_follow(struct rk_reader *handle, const struct rk_read *what,
 		 bool (*entry)(void *user, const struct rk_entry *entry),
 		 bool (*idle)(void *user), void *user, struct rk_error *err)
 {
-	const struct rk_key_read all = {.key = NULL};
+	const struct rk_key_read all = {};
 
 	return rk_reader_follow_keys(handle, what, &all, entry, idle, user,
 				     err);

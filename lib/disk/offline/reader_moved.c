@@ -32,7 +32,7 @@ reader_find_part(const struct history_files *parts, int fd)
 		    own.st_dev == other.st_dev && own.st_ino == other.st_ino)
 			return &parts->items[i];
 	}
-	return NULL;
+	return nullptr;
 }
 
 static bool
@@ -40,7 +40,7 @@ has_suffix(const char *path, const char *suffix)
 {
 	const char *dot = strrchr(path, '.');
 
-	return dot != NULL && strcmp(dot, suffix) == 0;
+	return dot != nullptr && strcmp(dot, suffix) == 0;
 }
 
 static bool
@@ -60,8 +60,8 @@ static bool
 is_freed(const char *path, struct source *home)
 {
 	const struct beginning *begin = &home->snapshot.begin;
-	struct history_files parts = {.count = 0};
-	const struct part *part = NULL;
+	struct history_files parts = {};
+	const struct part *part = nullptr;
 	struct rk_error ignored;
 	bool is_hole;
 	int fd;
@@ -74,8 +74,8 @@ is_freed(const char *path, struct source *home)
 	if (is_hole && !history_files_open(home->path, begin, UINT64_MAX,
 					   FILE_READ, &parts, &ignored))
 		part = reader_find_part(&parts, fd);
-	if (part != NULL && (part->from >= begin->offset ||
-			     has_zero_at(fd, begin->offset - part->from)))
+	if (part != nullptr && (part->from >= begin->offset ||
+				has_zero_at(fd, begin->offset - part->from)))
 		is_hole = false;
 	parts_close(&parts);
 	file_close(fd);

@@ -92,7 +92,7 @@ on_log_line(void *context, struct slice text, const struct line *line,
 			note_line(p, text, line->index);
 		return RK_OK;
 	}
-	if (r->tail.len == 0 && r->source.archive.path == NULL)
+	if (r->tail.len == 0 && r->source.archive.path == nullptr)
 		r->first = line->index;
 	r->last = line->index;
 	sums_add_logged(&r->logged, text, line->index);
@@ -105,7 +105,7 @@ on_log_line(void *context, struct slice text, const struct line *line,
 static bool
 salvage_tail(struct reader *r)
 {
-	struct bytes tail = {.data = NULL};
+	struct bytes tail = {};
 	rk_index last = r->source.archive.last;
 	struct log_salvage *salvage;
 	struct log_salvaged state;
@@ -155,7 +155,8 @@ read_log(struct pass *p, struct rk_error *err)
 		r->committed = s->log.commit_hint;
 	if (rc == RK_CORRUPT && s->identity.node != 0 && salvage_tail(r))
 		return RK_OK;
-	if (rc == RK_CORRUPT && (r->tail.len > 0 || s->archive.path != NULL)) {
+	if (rc == RK_CORRUPT &&
+	    (r->tail.len > 0 || s->archive.path != nullptr)) {
 		r->damage = *err; /* Reported after the valid entries. */
 		return RK_OK;
 	}
@@ -188,7 +189,7 @@ load_sessions(const struct reader *r, struct sessions **sessions,
 		rc = archive_next(&c, &text, &line, err);
 		if (rc || text.len == 0)
 			break;
-		if (line.session != NULL)
+		if (line.session != nullptr)
 			sessions_note(*sessions, line.session, line.session_len,
 				      line.seq, line.index, &ignored);
 	}
@@ -202,7 +203,7 @@ load_sessions(const struct reader *r, struct sessions **sessions,
 static void
 mark_repeats(struct reader *r, struct sessions *sessions)
 {
-	struct bytes marked = {.data = NULL};
+	struct bytes marked = {};
 	enum session_verdict verdict;
 	struct slice text;
 	struct line line;
@@ -217,7 +218,7 @@ mark_repeats(struct reader *r, struct sessions *sessions)
 		text = (struct slice){r->tail.data + at, line.len};
 		repeat = line.index; /* Kept if the number is too old. */
 		verdict = SESSION_FRESH;
-		if (line.session != NULL)
+		if (line.session != nullptr)
 			verdict = sessions_note(sessions, line.session,
 						line.session_len, line.seq,
 						line.index, &repeat);
@@ -260,7 +261,7 @@ open_before_log(struct reader *r, struct rk_error *err)
 {
 	struct source *s = &r->source;
 	struct beginning begin = s->snapshot.begin;
-	struct history_files parts = {.count = 0};
+	struct history_files parts = {};
 	struct pass p = {.r = r};
 
 	if (begin.index == 0)
@@ -316,7 +317,8 @@ read_until_complete(struct pass *p, enum extent extent, struct rk_error *err)
 		/* RK_ABSENT: the snapshot or a segment was just removed. */
 		if (rc && rc != RK_ABSENT)
 			return rc;
-		if (!rc && (s->archive.path == NULL || !source_has_gap(s, err)))
+		if (!rc &&
+		    (s->archive.path == nullptr || !source_has_gap(s, err)))
 			return find_repeats(r, err);
 	}
 	return err->code;
@@ -423,7 +425,7 @@ sibling(const char *path, const char *from, const char *to)
 {
 	const char *dot = strrchr(path, '.');
 
-	if (dot == NULL || strcmp(dot, from) != 0)
+	if (dot == nullptr || strcmp(dot, from) != 0)
 		return (struct path){""};
 	return path_printf("%.*s%s", (int)(dot - path), path, to);
 }
@@ -436,7 +438,7 @@ open_payload(struct source *s, const char *path, const char *data,
 {
 	const struct snapshot_header *h = &s->snapshot;
 	const char *slash = strrchr(path, '/');
-	int len = slash != NULL ? (int)(slash + 1 - path) : 0;
+	int len = slash != nullptr ? (int)(slash + 1 - path) : 0;
 	enum rk_code rc = archive_open(data, 0, h->bytes, &s->archive, err);
 
 	if (rc != RK_ABSENT || h->begin.index <= 1)
@@ -464,11 +466,11 @@ open_snapshot(struct reader *r, const char *path, int fd, struct rk_error *err)
 		return err->code;
 	saved = saved_of(handle);
 	len = saved->line.len;
-	is_compressed = saved->unpack != NULL;
+	is_compressed = saved->unpack != nullptr;
 	if (is_compressed)
 		rc = unpacked_open(handle, path, &s->archive, err);
 	s->snapshot = saved->header;
-	saved->header = (struct snapshot_header){.bytes = 0};
+	saved->header = (struct snapshot_header){};
 	rk_saved_close(handle);
 	r->is_backup = is_compressed;
 	if (is_compressed)
@@ -501,7 +503,7 @@ reader_check_backup(const struct reader *r, struct rk_error *err)
 				 strerror(errno));
 	if (rk_saved_open(fd, path, &saved, err))
 		return err->code;
-	rc = rk_saved_read(saved, NULL, NULL, err);
+	rc = rk_saved_read(saved, nullptr, nullptr, err);
 	rk_saved_close(saved);
 	return rc;
 }
@@ -568,7 +570,7 @@ open_file(struct reader *r, struct rk_error *err)
 	else
 		rc = open_snapshot(r, r->source.path, fd, err);
 	file_close(fd);
-	if (!rc && r->source.archive.path != NULL) {
+	if (!rc && r->source.archive.path != nullptr) {
 		r->first = r->source.archive.first;
 		r->last = r->source.archive.last;
 		r->committed = r->last;
@@ -581,7 +583,7 @@ rk_reader_open(const char *path, struct rk_reader **reader,
 	       struct rk_error *err)
 {
 	struct rk_error own; /* Also set by a part that is absent or damaged. */
-	struct reader *r = NULL;
+	struct reader *r = nullptr;
 	enum rk_code rc = reader_open(path, false, &r, &own);
 
 	if (rc)
@@ -610,7 +612,7 @@ reader_open(const char *path, bool checks_all, struct reader **reader,
 	}
 	/* file_open() follows no link, but the caller has chosen this one. */
 	if (S_ISREG(status.st_mode) && lstat(path, &link) == 0 &&
-	    S_ISLNK(link.st_mode) && realpath(path, target) != NULL)
+	    S_ISLNK(link.st_mode) && realpath(path, target) != nullptr)
 		path = target;
 	r = mem_alloc(1, sizeof *r);
 	source_init(&r->source, path);
@@ -632,7 +634,7 @@ rk_reader_close(struct rk_reader *handle)
 {
 	struct reader *r = reader_of(handle);
 
-	if (r == NULL)
+	if (r == nullptr)
 		return;
 	source_close(&r->source);
 	sums_close(&r->sums);

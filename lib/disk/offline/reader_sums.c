@@ -49,7 +49,7 @@ static bool
 open_whole(struct reader *r, const char *dir, const struct snapshot_header *h)
 {
 	const struct part *const own = r->source.archive.parts.items;
-	struct history_files parts = {.count = 0};
+	struct history_files parts = {};
 	const struct part *found;
 	struct rk_error ignored;
 	struct path where;
@@ -57,14 +57,14 @@ open_whole(struct reader *r, const char *dir, const struct snapshot_header *h)
 	if (history_files_find(dir, &h->begin, &parts, &where, &ignored))
 		parts_close(&parts);
 	found = reader_find_part(&parts, own->fd);
-	if (found != NULL) {
+	if (found != nullptr) {
 		r->proof.shift = found->from - own->from;
 		if (archive_open_parts(where.text, &parts, snapshot_end(h),
 				       &r->proof.whole, &ignored))
 			archive_close(&r->proof.whole);
 	}
 	parts_close(&parts);
-	return r->proof.whole.path != NULL;
+	return r->proof.whole.path != nullptr;
 }
 
 static enum rk_code
@@ -82,7 +82,7 @@ static void
 load_log(struct reader *r, const char *dir)
 {
 	struct logged *const logged = &r->proof.logged;
-	struct history_files parts = {.count = 0};
+	struct history_files parts = {};
 	struct rk_error ignored;
 	struct source home;
 	struct path where;
@@ -95,7 +95,7 @@ load_log(struct reader *r, const char *dir)
 	    !history_files_find(dir, &home.snapshot.begin, &parts, &where,
 				&ignored) &&
 	    reader_find_part(&parts, r->source.archive.parts.items[0].fd) !=
-		    NULL) {
+		    nullptr) {
 		do {
 			logged->count = 0;
 			rc = source_read_log(&home, add_line, logged, &ignored);
@@ -115,8 +115,8 @@ load(struct reader *r)
 	const bool is_directory = s->identity.node != 0;
 	const struct path dir = is_directory ? path_printf("%s", s->path)
 					     : reader_home(s->path);
-	struct snapshot_header h = {.bytes = 0};
-	struct erased_list list = {.count = 0};
+	struct snapshot_header h = {};
+	struct erased_list list = {};
 	struct reader_proof *const p = &r->proof;
 	struct rk_error ignored;
 	bool is_erasing = false;
@@ -124,7 +124,7 @@ load(struct reader *r)
 
 	sums_close(&p->sums);
 	archive_close(&p->whole);
-	p->payload = (struct piece){.to = 0};
+	p->payload = (struct piece){};
 	p->shift = 0;
 	p->is_loaded = true;
 	if (!erasing_find(dir.text, &list, &is_erasing, &ignored) &&
@@ -169,8 +169,8 @@ find_piece(const struct reader_proof *p, uint64_t offset, struct piece *piece)
 static bool
 is_damaged(const struct reader *r, const struct piece *piece)
 {
-	struct archive a = r->proof.whole.path != NULL ? r->proof.whole
-						       : r->source.archive;
+	struct archive a = r->proof.whole.path != nullptr ? r->proof.whole
+							  : r->source.archive;
 	const uint64_t more = piece->to > a.end ? piece->to - a.end : 0;
 	struct rk_error ignored;
 	uint32_t crc = piece->before;
@@ -218,7 +218,7 @@ reader_check_line(struct reader *r, const struct reader_cursor *c)
 	uint64_t end, at;
 
 	if (r->is_backup || c->line.index > r->source.archive.last ||
-	    r->source.archive.path == NULL ||
+	    r->source.archive.path == nullptr ||
 	    (r->logged.count > 0 && c->line.index >= r->logged.first))
 		return;
 	if (!p->is_loaded)

@@ -60,7 +60,7 @@ may_lack_entries(struct source *s)
 {
 	struct rk_error ignored;
 
-	return source_read_log(s, skip_line, NULL, &ignored) || s->is_new ||
+	return source_read_log(s, skip_line, nullptr, &ignored) || s->is_new ||
 	       s->has_bad_line || s->log.torn_bytes > 0 ||
 	       s->log.compacted.index > s->snapshot.meta.last.index ||
 	       log_begun_check_end(s->path, s->snapshot.meta.last,
@@ -91,7 +91,7 @@ checked_end(const struct source *s)
 static bool
 is_unchecked(struct source *s, rk_index index)
 {
-	struct archive_cursor c = {.archive = NULL};
+	struct archive_cursor c = {};
 	struct rk_error ignored;
 	const bool is_after =
 		archive_seek(&s->archive, index, &c, &ignored) == RK_OK &&
@@ -107,7 +107,7 @@ is_unchecked(struct source *s, rk_index index)
 static bool
 open_lines(struct source *s)
 {
-	struct history_files parts = {.count = 0};
+	struct history_files parts = {};
 	struct rk_error ignored;
 	enum rk_code rc = source_open_history(s, &ignored);
 
@@ -128,8 +128,8 @@ use_newest_lines(struct source *s, struct log_salvage *salvage)
 	const rk_index missing = log_salvage_state(salvage).whole.index + 1;
 	/* The log may not know that its last entries are committed. */
 	const rk_index from = log_salvage_settled(salvage) + 1;
-	struct archive_cursor c = {.archive = NULL};
-	struct bytes lines = {.data = NULL};
+	struct archive_cursor c = {};
+	struct bytes lines = {};
 	struct rk_error ignored;
 	struct slice text;
 	struct line line;
@@ -169,7 +169,7 @@ remains_salvage_log(struct source *s)
 	if (!may_lack_entries(s) ||
 	    log_salvage_open(s->path, &s->identity, &s->snapshot, &salvage,
 			     &ignored))
-		return NULL;
+		return nullptr;
 	while (log_salvage_use_history(salvage) > 0)
 		continue;
 	use_newest_lines(s, salvage);
@@ -179,7 +179,7 @@ remains_salvage_log(struct source *s)
 	    !has_lost_end(s, &state))
 		return salvage;
 	log_salvage_free(salvage);
-	return NULL;
+	return nullptr;
 }
 
 enum rk_code
@@ -190,12 +190,12 @@ remains_read_log(struct source *s, struct log_salvage *salvage,
 		 void *context, struct rk_error *err)
 {
 	rk_index next = s->snapshot.meta.last.index + 1;
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	struct line line;
 	enum rk_code rc;
 	size_t at;
 
-	if (salvage == NULL)
+	if (salvage == nullptr)
 		return source_read_log(s, visit, context, err);
 	s->is_replaced = false;
 	do {
@@ -225,7 +225,7 @@ enum rk_code
 remains_copy_payload(const struct source *s, int fd, struct rk_error *err)
 {
 	const struct snapshot_header *h = &s->snapshot;
-	struct history_files parts = {.count = 0};
+	struct history_files parts = {};
 	uint8_t *piece;
 	enum rk_code rc = snapshot_open(s->path, h, FILE_READ, &parts, err);
 	uint64_t at;
@@ -273,7 +273,7 @@ scan_copy(struct repair *r, rk_index index, size_t most, struct line *line)
 
 	while (got > 0 && w->len - r->at < most &&
 	       (w->len == r->at ||
-		memchr(w->data + r->at, '\n', w->len - r->at) == NULL)) {
+		memchr(w->data + r->at, '\n', w->len - r->at) == nullptr)) {
 		bytes_consume(w, r->at);
 		r->at = 0;
 		if (file_read_at(r->fd, bytes_reserve(w, PIECE), PIECE,
@@ -314,7 +314,7 @@ note_session(struct repair *r, const struct line *line)
 {
 	rk_index repeat = line->index; /* Kept if the number is too old. */
 
-	if (line->session == NULL ||
+	if (line->session == nullptr ||
 	    sessions_note(r->sessions, line->session, line->session_len,
 			  line->seq, line->index, &repeat) == SESSION_FRESH)
 		return line->was;
@@ -345,7 +345,7 @@ find_line(struct repair *r, rk_index index)
 		note_session(r, &copied);
 		bytes_append(&r->text, r->window.data + r->at, copied.len);
 	}
-	if (e != NULL && (uint64_t)e->data + e->len < r->text.len)
+	if (e != nullptr && (uint64_t)e->data + e->len < r->text.len)
 		erased_apply(e, r->text.data);
 	return r->text.len > 0;
 }

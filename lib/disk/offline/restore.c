@@ -104,7 +104,7 @@ static enum rk_code
 write_snapshot(struct saved *s, const struct target *t, struct rk_error *err)
 {
 	struct snapshot_header h = s->header;
-	struct addresses after = t->addresses, before = {.version = 0};
+	struct addresses after = t->addresses, before = {};
 	struct configuration ignored;
 	enum rk_code rc;
 
@@ -119,7 +119,7 @@ write_snapshot(struct saved *s, const struct target *t, struct rk_error *err)
 	memcpy(h.cluster, t->identity.cluster, sizeof h.cluster);
 	h.meta.configuration = (struct configuration_at){
 		.index = h.meta.last.index, .configuration = t->members};
-	h.addresses = (struct bytes){.data = NULL};
+	h.addresses = (struct bytes){};
 	members_encode(&h.addresses, &t->members, &after);
 	rc = restore_state_take(s, t->dir.text, &h, err);
 	bytes_close(&h.addresses); /* `s` owns the sessions. */
@@ -130,7 +130,7 @@ write_snapshot(struct saved *s, const struct target *t, struct rk_error *err)
 static enum rk_code
 finish_erasing(const char *from, const char *to, struct rk_error *err)
 {
-	struct erased_list list = {.count = 0};
+	struct erased_list list = {};
 	bool found;
 	enum rk_code rc = erasing_find(from, &list, &found, err);
 
@@ -210,7 +210,7 @@ struct lines {
 static enum rk_code
 write_op(struct log *log, const struct log_op *op, struct rk_error *err)
 {
-	struct log_placement placement = {.count = 0};
+	struct log_placement placement = {};
 	enum rk_code rc = log_write(log, op, 1, &placement, err);
 
 	log_placement_close(&placement);
@@ -252,7 +252,7 @@ static void
 add_members(const struct saved *s, const struct target *t, struct lines *l)
 {
 	struct addresses after = t->addresses;
-	struct bytes data = {.data = NULL};
+	struct bytes data = {};
 	struct rk_entry entry = {
 		.index = l->last + 1,
 		.term = s->header.meta.last.term,
@@ -304,7 +304,7 @@ write_log(struct saved *s, const struct target *t, struct rk_error *err)
 		.reset_to = from,
 	};
 	struct lines l = {.next = from.index + 1, .last = last.index};
-	struct log_recovered recovered = {.count = 0};
+	struct log_recovered recovered = {};
 	struct log_map *map;
 	enum rk_code rc;
 
@@ -400,7 +400,7 @@ fill(struct saved *s, struct target *t, struct rk_error *err)
 		rc = write_log(s, t, err);
 	if (!rc)
 		rc = file_replace(t->dir.text, RESTORED_NAME,
-				  (struct slice){NULL, 0}, err);
+				  (struct slice){nullptr, 0}, err);
 	file_unlock(lock_fd);
 	return rc;
 }
@@ -431,14 +431,14 @@ rk_restore(struct rk_saved *handle, const struct rk_restore *restore,
 {
 	struct saved *s = saved_of(handle);
 	const char *name =
-		restore->cluster_name != NULL ? restore->cluster_name : "";
+		restore->cluster_name != nullptr ? restore->cluster_name : "";
 	struct target t = {.identity.format = STORE_FORMAT,
 			   .identity.node = restore->id};
 	struct rk_error own; /* Also set on success, by absent files. */
 
 	if (members_parse(restore->cluster, &t.members, &t.addresses, err))
 		return error_wrap(err, "--members");
-	if (addresses_find(&t.addresses, restore->id) == NULL)
+	if (addresses_find(&t.addresses, restore->id) == nullptr)
 		return error_set(err, RK_USAGE,
 				 "--members does not name member %" PRIu64,
 				 restore->id);

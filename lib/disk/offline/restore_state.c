@@ -52,7 +52,7 @@ restore_state_take(struct saved *s, const char *dir,
 		return err->code;
 	s->state_fd = &fd;
 	err->code = restore_take_saved(s, dir, h, err);
-	s->state_fd = NULL;
+	s->state_fd = nullptr;
 	if (!err->code)
 		return finish(dir, fd, h->begin.index, h->meta.last.index, err);
 	file_close(fd);
@@ -82,7 +82,7 @@ refuse(const struct saved *s, struct rk_error *err)
 {
 	/* Only a state or the program's directory shows a machine. */
 	if (err->code == RK_ABSENT &&
-	    stat(path_join(s->name, "program").text, &(struct stat){0}) < 0)
+	    stat(path_join(s->name, "program").text, &(struct stat){}) < 0)
 		return RK_OK;
 	if (err->code == RK_ABSENT)
 		err->code = RK_CORRUPT;

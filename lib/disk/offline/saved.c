@@ -40,7 +40,7 @@ fill(struct saved *s, struct rk_error *err)
 {
 	ssize_t got;
 
-	if (s->unpack != NULL)
+	if (s->unpack != nullptr)
 		return fill_unpacked(s, err);
 	do
 		got = read(s->fd, bytes_reserve(&s->buffer, PIECE), PIECE);
@@ -58,7 +58,7 @@ static enum rk_code
 read_line(struct saved *s, const char *what, size_t max, struct bytes *line,
 	  struct rk_error *err)
 {
-	const uint8_t *newline = NULL;
+	const uint8_t *newline = nullptr;
 	size_t seen = 0;
 	size_t len;
 
@@ -66,7 +66,7 @@ read_line(struct saved *s, const char *what, size_t max, struct bytes *line,
 		if (seen < s->buffer.len)
 			newline = memchr(s->buffer.data + seen, '\n',
 					 s->buffer.len - seen);
-		if (newline != NULL)
+		if (newline != nullptr)
 			break;
 		seen = s->buffer.len;
 		if (s->ended || seen > max)
@@ -104,7 +104,7 @@ inspect_line(void *context, struct slice text, const struct line *line,
 	     struct rk_error *err)
 {
 	struct saved *s = context;
-	struct bytes data = {.data = NULL};
+	struct bytes data = {};
 	enum rk_code rc;
 
 	(void)text;
@@ -131,14 +131,15 @@ inspect_log(struct saved *s, struct rk_error *err)
 	if (remains_read_log(from, s->salvage, inspect_line, s, err))
 		return err->code;
 	/* If there ever were segments, their entries are lost. */
-	if (s->salvage == NULL && from->is_new && source_check_new(from, err))
+	if (s->salvage == nullptr && from->is_new &&
+	    source_check_new(from, err))
 		return err->code != RK_CORRUPT
 			       ? err->code
 			       : error_hint(err,
 					    "use another directory; or, to "
 					    "begin with the history alone, a "
 					    "copy without log.begun");
-	if (s->salvage == NULL && from->log.compacted.index > covered)
+	if (s->salvage == nullptr && from->log.compacted.index > covered)
 		return error_set(err, RK_CORRUPT,
 				 "%s: the entries %" PRIu64 " to %" PRIu64
 				 " are missing",
@@ -296,7 +297,7 @@ rk_saved_close(struct rk_saved *handle)
 {
 	struct saved *s = saved_of(handle);
 
-	if (s == NULL)
+	if (s == nullptr)
 		return;
 	unpack_free(s->unpack);
 	log_salvage_free(s->salvage);
@@ -345,7 +346,7 @@ read_payload(struct saved *s,
 		if (next_piece(s, left + s->header.state_bytes, left, &len,
 			       err))
 			return err->code;
-		if (piece != NULL && !piece(user, s->buffer.data, len))
+		if (piece != nullptr && !piece(user, s->buffer.data, len))
 			return error_set(err, RK_FAILED, "%s", "");
 		bytes_consume(&s->buffer, len);
 	}
@@ -360,7 +361,7 @@ read_state(struct saved *s, struct rk_error *err)
 
 	for (left = bytes; left > 0; left -= len) {
 		if (next_piece(s, left, left, &len, err) ||
-		    (s->state_fd != NULL &&
+		    (s->state_fd != nullptr &&
 		     file_write(*s->state_fd, s->buffer.data, len, bytes - left,
 				err)))
 			return err->code;
@@ -373,8 +374,8 @@ read_state(struct saved *s, struct rk_error *err)
 static enum rk_code
 read_trailer(struct saved *s, uint64_t *crc, struct rk_error *err)
 {
-	struct bytes line = {.data = NULL};
-	json_t *root = NULL;
+	struct bytes line = {};
+	json_t *root = nullptr;
 	json_t *trailer;
 	enum rk_code rc;
 

@@ -20,10 +20,10 @@ struct saved {
 	bool is_directory;
 	struct source source;       /* Of a directory. */
 	struct addresses addresses; /* The newest members of a directory. */
-	/* In place of a directory's log; or NULL. */
+	/* In place of a directory's log; or null. */
 	struct log_salvage *salvage;
 	int fd;
-	struct unpack *unpack; /* If `fd` is compressed; else NULL. */
+	struct unpack *unpack; /* If `fd` is compressed; else null. */
 	bool is_scratch; /* restore_take_saved() frees what it has read of `fd`.
 			  */
 	char *name;
@@ -33,7 +33,7 @@ struct saved {
 	struct bytes buffer; /* Bytes read, but not consumed yet. */
 	uint32_t body_crc;   /* Of the payload and the state, so far. */
 	const int
-		*state_fd; /* rk_saved_read() writes the state here; or NULL. */
+		*state_fd; /* rk_saved_read() writes the state here; or null. */
 	bool ended;        /* The end of the file was read. */
 };
 
@@ -46,14 +46,14 @@ saved_of(const struct rk_saved *handle)
 
 /* Store the payload as a snapshot in the data directory `dir`, with the header
  * `h`. The checksums are verified before the snapshot exists. */
-RK_CHECKED enum rk_code restore_take_saved(struct saved *s, const char *dir,
-					   const struct snapshot_header *h,
-					   struct rk_error *err);
+[[nodiscard]] enum rk_code restore_take_saved(struct saved *s, const char *dir,
+					      const struct snapshot_header *h,
+					      struct rk_error *err);
 
 /* RK_CORRUPT if a file that begins with `start` is compressed. Backups often
  * are, and must not be reported as damaged. Only rk_saved_open() reads zstd. */
-RK_CHECKED enum rk_code saved_refuse_compressed(const char *name,
-						struct slice start,
-						struct rk_error *err);
+[[nodiscard]] enum rk_code saved_refuse_compressed(const char *name,
+						   struct slice start,
+						   struct rk_error *err);
 
 #endif /* DISK_OFFLINE_SAVED_H */

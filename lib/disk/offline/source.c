@@ -33,7 +33,7 @@ source_close(struct source *s)
 	snapshot_header_close(&s->snapshot);
 	log_recovered_close(&s->log);
 	mem_free(s->path);
-	*s = (struct source){.path = NULL};
+	*s = (struct source){};
 }
 
 enum rk_code
@@ -73,7 +73,7 @@ enum rk_code
 source_open_history(struct source *s, struct rk_error *err)
 {
 	struct beginning begin = s->snapshot.begin;
-	struct history_files parts = {.count = 0};
+	struct history_files parts = {};
 	struct rk_error why; /* Also set if only DIR/history is absent. */
 	struct path where;
 	enum rk_code rc;
@@ -100,7 +100,7 @@ source_open_payload(struct source *s, const char *dir,
 		    const struct snapshot_header *h, struct rk_error *err)
 {
 	struct path path = snapshot_data_path(dir, h->meta.last);
-	struct history_files parts = {.count = 0};
+	struct history_files parts = {};
 	enum rk_code rc;
 
 	archive_close(&s->archive);
@@ -217,7 +217,7 @@ source_check_begin(const struct source *s, enum rk_code rc,
 bool
 source_is_superseded(const char *path, const struct snapshot_header *h)
 {
-	struct snapshot_header now = {.bytes = 0};
+	struct snapshot_header now = {};
 	struct rk_error ignored;
 	enum rk_code rc = snapshot_header_load(path, &now, &ignored);
 	const bool is_cut = !rc && now.begin.index > h->begin.index;

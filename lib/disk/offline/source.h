@@ -22,7 +22,7 @@ struct source {
 	struct identity identity;        /* Of a directory; else all 0. */
 	struct snapshot_header snapshot; /* meta.last.index 0: none. */
 	bool has_bad_snapshot;           /* A newer one was skipped. */
-	struct archive archive; /* Its path is NULL if there is none. */
+	struct archive archive; /* Its path is null if there is none. */
 	/* The results of source_read_log(); `log` is zeroed after damage. */
 	struct log_recovered log;
 	bool is_new;      /* There are no segments. */
@@ -35,33 +35,35 @@ void source_init(struct source *s, const char *path);
 void source_close(struct source *s);
 
 /* Read the identity. RK_ABSENT: this is not a data directory. */
-RK_CHECKED enum rk_code source_identify(struct source *s, struct rk_error *err);
+[[nodiscard]] enum rk_code source_identify(struct source *s,
+					   struct rk_error *err);
 
 /* Read the header of the newest valid snapshot, if there is one. Its payload is
  * not checked. */
-RK_CHECKED enum rk_code source_find_snapshot(struct source *s,
-					     struct rk_error *err);
+[[nodiscard]] enum rk_code source_find_snapshot(struct source *s,
+						struct rk_error *err);
 
 /* Make the history the archive. RK_ABSENT: it has no files, or these end before
  * the snapshot begins. */
-RK_CHECKED enum rk_code source_open_history(struct source *s,
-					    struct rk_error *err);
+[[nodiscard]] enum rk_code source_open_history(struct source *s,
+					       struct rk_error *err);
 
 /* Make the payload of the snapshot `h` in `dir` the archive. */
-RK_CHECKED enum rk_code source_open_payload(struct source *s, const char *dir,
-					    const struct snapshot_header *h,
-					    struct rk_error *err);
+[[nodiscard]] enum rk_code source_open_payload(struct source *s,
+					       const char *dir,
+					       const struct snapshot_header *h,
+					       struct rk_error *err);
 
 /* Make the history the archive, or the snapshot's payload if that has later
  * entries; there may be neither. A damaged history is ignored, as the member
  * can rebuild it; but with `strict` it is RK_CORRUPT. */
-RK_CHECKED enum rk_code source_open_archive(struct source *s, bool strict,
-					    struct rk_error *err);
+[[nodiscard]] enum rk_code source_open_archive(struct source *s, bool strict,
+					       struct rk_error *err);
 
 /* Call `visit` for each entry of the log until it fails; without an identity,
  * the path is that of one segment. Returns the errors of inspect_log_dir() or
  * `visit`. RK_ABSENT: the log was compacted at the same time. */
-RK_CHECKED enum rk_code source_read_log(
+[[nodiscard]] enum rk_code source_read_log(
 	struct source *s,
 	enum rk_code (*visit)(void *context, struct slice text,
 			      const struct line *line, struct rk_error *err),
@@ -69,9 +71,9 @@ RK_CHECKED enum rk_code source_read_log(
 
 /* Return `rc`. But instead of RK_CORRUPT, return RK_ABSENT if the member has
  * forgotten entries since source_find_snapshot(): it may have freed them. */
-RK_CHECKED enum rk_code source_check_begin(const struct source *s,
-					   enum rk_code rc,
-					   struct rk_error *err);
+[[nodiscard]] enum rk_code source_check_begin(const struct source *s,
+					      enum rk_code rc,
+					      struct rk_error *err);
 
 /* Whether the member has removed the header `h` since it was read from `path`,
  * or has cut forgotten entries off its snapshot. */
@@ -82,12 +84,12 @@ bool source_is_superseded(const char *path, const struct snapshot_header *h);
 bool source_has_gap(const struct source *s, struct rk_error *err);
 
 /* RK_REJECTED if this is a witness's directory, which has only a log. */
-RK_CHECKED enum rk_code source_check_history(const struct source *s,
-					     struct rk_error *err);
+[[nodiscard]] enum rk_code source_check_history(const struct source *s,
+						struct rk_error *err);
 
 /* Call this if there are no segments: RK_CORRUPT unless there never were
  * any. */
-RK_CHECKED enum rk_code source_check_new(const struct source *s,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code source_check_new(const struct source *s,
+					    struct rk_error *err);
 
 #endif /* DISK_OFFLINE_SOURCE_H */

@@ -54,7 +54,7 @@ unpack_new(int fd, struct slice start, struct unpack **unpack,
 	if (lazy_load(LAZY_ZSTD, err))
 		return err->code;
 	z = ZSTD(createDCtx)();
-	if (z == NULL)
+	if (z == nullptr)
 		return error_set(err, RK_FAILED, "no memory to decompress it");
 	/* By default, libzstd refuses a window above 128 MiB. */
 	window = ZSTD(dParam_getBounds)(ZSTD_d_windowLogMax);
@@ -69,7 +69,7 @@ unpack_new(int fd, struct slice start, struct unpack **unpack,
 void
 unpack_free(struct unpack *u)
 {
-	if (u == NULL)
+	if (u == nullptr)
 		return;
 	ZSTD(freeDCtx)(u->z);
 	bytes_close(&u->input);
@@ -164,7 +164,7 @@ skip_frames(struct unpack *u, uint64_t *left)
 static enum rk_code
 skip(struct unpack *u, uint64_t left, struct rk_error *err)
 {
-	void *scratch = mem_resize(NULL, PIECE, 1);
+	void *scratch = mem_resize(nullptr, PIECE, 1);
 	enum rk_code rc = RK_OK;
 	ZSTD_outBuffer out;
 
@@ -186,11 +186,11 @@ enum rk_code
 unpack_read_at(int fd, void *to, size_t len, uint64_t offset, size_t *got,
 	       struct rk_error *err)
 {
-	struct unpack *u = NULL;
+	struct unpack *u = nullptr;
 	size_t more = 1;
 	enum rk_code rc;
 
-	if (unpack_new(fd, (struct slice){NULL, 0}, &u, err))
+	if (unpack_new(fd, (struct slice){nullptr, 0}, &u, err))
 		return err->code;
 	u->has_offset = true;
 	rc = skip(u, offset, err);

@@ -18,22 +18,22 @@ bool unpack_is_zstd(struct slice start);
 
 /* Begin to read the file or pipe `fd`, from which the caller has read `start`.
  * That is copied. RK_FAILED: libzstd cannot be loaded. */
-RK_CHECKED enum rk_code unpack_new(int fd, struct slice start,
-				   struct unpack **unpack,
-				   struct rk_error *err);
-void unpack_free(struct unpack *u); /* Accepts NULL. */
+[[nodiscard]] enum rk_code unpack_new(int fd, struct slice start,
+				      struct unpack **unpack,
+				      struct rk_error *err);
+void unpack_free(struct unpack *u); /* Accepts null. */
 
 /* Get up to `len` bytes of the contents; `*got` is 0 only at their end.
  * RK_CORRUPT: the file is damaged, or ends within a frame. RK_FAILED: it cannot
  * be read, or there is no memory for its window. */
-RK_CHECKED enum rk_code unpack_read(struct unpack *u, void *to, size_t len,
-				    size_t *got, struct rk_error *err);
+[[nodiscard]] enum rk_code unpack_read(struct unpack *u, void *to, size_t len,
+				       size_t *got, struct rk_error *err);
 
 /* As file_read_at(), for the contents of the regular file `fd`. Frames whose
  * sizes are known are skipped unverified; see cmd/snapshot/output.h. In other
  * files, all that precedes `offset` is decompressed. */
-RK_CHECKED enum rk_code unpack_read_at(int fd, void *to, size_t len,
-				       uint64_t offset, size_t *got,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code unpack_read_at(int fd, void *to, size_t len,
+					  uint64_t offset, size_t *got,
+					  struct rk_error *err);
 
 #endif /* DISK_OFFLINE_UNPACK_H */

@@ -78,10 +78,10 @@ unpacked_open(struct rk_saved *saved, const char *path, struct archive *a,
 {
 	const char *named = secure_getenv("TMPDIR");
 	const char *dir =
-		named != NULL && named[0] != '\0' ? named : "/var/tmp";
+		named != nullptr && named[0] != '\0' ? named : "/var/tmp";
 	struct target t = {.fd = open_nameless(dir)};
 	enum rk_code rc = fill(&t, saved, err);
-	struct history_files parts = {.count = 0};
+	struct history_files parts = {};
 
 	if (t.fd >= 0)
 		parts_add(&parts, t.fd, 0);

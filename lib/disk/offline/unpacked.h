@@ -8,7 +8,8 @@
 /* Verify the rest of `saved`, and open its lines as `*a`, which the caller
  * closes. They are in a temporary file without a name, in $TMPDIR or /var/tmp.
  * RK_REJECTED: that disk has too little space. */
-RK_CHECKED enum rk_code unpacked_open(struct rk_saved *saved, const char *path,
-				      struct archive *a, struct rk_error *err);
+[[nodiscard]] enum rk_code unpacked_open(struct rk_saved *saved,
+					 const char *path, struct archive *a,
+					 struct rk_error *err);
 
 #endif /* DISK_OFFLINE_UNPACKED_H */

@@ -43,7 +43,7 @@ enum rk_code
 erasing_write(const char *dir, const struct erased_list *list,
 	      struct rk_error *err)
 {
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	enum rk_code rc;
 
 	erased_encode_private(list, &text);
@@ -93,8 +93,8 @@ is_in_payload(const struct snapshot_header *h, const struct erased *e)
 enum rk_code
 erasing_adapt(const char *dir, struct snapshot_header *h, struct rk_error *err)
 {
-	struct erased_list list = {.count = 0};
-	struct erased_list listed = {.count = 0};
+	struct erased_list list = {};
+	struct erased_list listed = {};
 	uint64_t end = snapshot_end(h);
 	const struct erased *e;
 	enum rk_code rc;
@@ -108,7 +108,7 @@ erasing_adapt(const char *dir, struct snapshot_header *h, struct rk_error *err)
 	for (i = 0; i < list.count && !rc; i++) {
 		e = &list.items[i];
 		if (!is_in_payload(h, e) ||
-		    erased_find(&listed, e->index) != NULL)
+		    erased_find(&listed, e->index) != nullptr)
 			continue;
 		h->crc32c ^= crc32c_join(e->crc32c, 0, end - erased_end(e));
 		erased_add(&listed, e);
@@ -129,7 +129,7 @@ adjust_checksum(const struct history_files *p, const struct erased *e,
 		uint64_t end, uint32_t *crc, struct rk_error *err)
 {
 	size_t len = e->data + e->len;
-	uint8_t *line = mem_resize(NULL, len, 1);
+	uint8_t *line = mem_resize(nullptr, len, 1);
 	enum rk_code rc = snapshot_read(p, line, len, e->offset, err);
 	uint32_t before;
 
@@ -147,7 +147,7 @@ enum rk_code
 erasing_adapt_to_files(const char *dir, const struct history_files *p,
 		       struct snapshot_header *h, struct rk_error *err)
 {
-	struct erased_list list = {.count = 0};
+	struct erased_list list = {};
 	enum rk_code rc = erasing_read(dir, &list, err);
 	size_t i;
 
@@ -164,7 +164,7 @@ erase_one(const struct history_files *p, const struct erased *e,
 	  struct rk_error *err)
 {
 	size_t len = e->data + e->len;
-	uint8_t *line = mem_resize(NULL, len, 1);
+	uint8_t *line = mem_resize(nullptr, len, 1);
 	const struct part *part;
 	uint64_t avail;
 	enum rk_code rc;
@@ -185,7 +185,7 @@ static enum rk_code
 erase_in(const char *dir, const struct snapshot_header *h,
 	 const struct erased_list *list, struct rk_error *err)
 {
-	struct history_files parts = {.count = 0};
+	struct history_files parts = {};
 	enum rk_code rc = RK_OK;
 	size_t i;
 
@@ -202,8 +202,8 @@ erase_in(const char *dir, const struct snapshot_header *h,
 enum rk_code
 erasing_resume(const char *dir, struct rk_error *err)
 {
-	struct erased_list list = {.count = 0};
-	struct snapshot_header *headers = NULL;
+	struct erased_list list = {};
+	struct snapshot_header *headers = nullptr;
 	enum rk_code rc;
 	size_t count = 0;
 	size_t i;

@@ -20,36 +20,39 @@
 #include "entry/erased.h"
 
 /* If the file is missing, the list is empty. The caller closes the list. */
-RK_CHECKED enum rk_code erasing_read(const char *dir, struct erased_list *list,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code
+erasing_read(const char *dir, struct erased_list *list, struct rk_error *err);
 /* Like erasing_read(); `*found` tells whether the file exists. */
-RK_CHECKED enum rk_code erasing_find(const char *dir, struct erased_list *list,
-				     bool *found, struct rk_error *err);
+[[nodiscard]] enum rk_code erasing_find(const char *dir,
+					struct erased_list *list, bool *found,
+					struct rk_error *err);
 /* Each item must have its `crc32c`. */
-RK_CHECKED enum rk_code erasing_write(const char *dir,
-				      const struct erased_list *list,
-				      struct rk_error *err);
-RK_CHECKED enum rk_code erasing_remove(const char *dir, struct rk_error *err);
+[[nodiscard]] enum rk_code erasing_write(const char *dir,
+					 const struct erased_list *list,
+					 struct rk_error *err);
+[[nodiscard]] enum rk_code erasing_remove(const char *dir,
+					  struct rk_error *err);
 
 /* Call this before the snapshot `h`, from elsewhere, is stored in `dir`. It
  * raises the format of the directory if `h` needs that. */
-RK_CHECKED enum rk_code erasing_admit(const char *dir,
-				      const struct snapshot_header *h,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code erasing_admit(const char *dir,
+					 const struct snapshot_header *h,
+					 struct rk_error *err);
 
 /* Adjust the header of an older snapshot: add these data to its list, and set
  * its checksum to that of the payload without them. */
-RK_CHECKED enum rk_code
+[[nodiscard]] enum rk_code
 erasing_adapt(const char *dir, struct snapshot_header *h, struct rk_error *err);
 
 /* For read-only users: set the checksum of an adjusted header to that of the
  * payload in `p` as it is, including data that are not yet overwritten. */
-RK_CHECKED enum rk_code erasing_adapt_to_files(const char *dir,
-					       const struct history_files *p,
-					       struct snapshot_header *h,
-					       struct rk_error *err);
+[[nodiscard]] enum rk_code erasing_adapt_to_files(const char *dir,
+						  const struct history_files *p,
+						  struct snapshot_header *h,
+						  struct rk_error *err);
 
 /* At startup: overwrite the data in the payloads of all snapshots. */
-RK_CHECKED enum rk_code erasing_resume(const char *dir, struct rk_error *err);
+[[nodiscard]] enum rk_code erasing_resume(const char *dir,
+					  struct rk_error *err);
 
 #endif /* DISK_STORE_ERASING_H */

@@ -84,7 +84,7 @@ compare(const void *a, const void *b)
 static enum rk_code
 list(const char *dir, struct files *files, struct rk_error *err)
 {
-	struct file f = {.index = 0};
+	struct file f = {};
 	char **names;
 	size_t count;
 	size_t i;
@@ -260,9 +260,10 @@ history_files_renew(const char *dir, const char *payload,
 	/* Any files in DIR/history belong to a later snapshot that is lost. */
 	if (remove_all(dir, err) || clear_machine_dir(dir, false, err))
 		return err->code;
-	if ((payload != NULL && file_link(payload, path.text, err)) ||
-	    file_open(path.text, payload != NULL ? FILE_WRITE : FILE_CREATE_NEW,
-		      &fd, err))
+	if ((payload != nullptr && file_link(payload, path.text, err)) ||
+	    file_open(path.text,
+		      payload != nullptr ? FILE_WRITE : FILE_CREATE_NEW, &fd,
+		      err))
 		return err->code = RK_FAILED;
 	parts_add(parts, fd, 0);
 	return RK_OK;
@@ -403,7 +404,7 @@ read_last_index(const struct history_files *parts, uint64_t bytes,
 static enum rk_code
 find_last_index(const char *path, rk_index *index, struct rk_error *err)
 {
-	struct history_files parts = {.count = 0};
+	struct history_files parts = {};
 	uint64_t bytes;
 	int fd;
 	enum rk_code rc = file_open_sized(path, FILE_READ, &fd, &bytes, err);

@@ -46,7 +46,7 @@ decode(const json_t *json, struct identity *found, struct rk_error *err)
 	if (json_get_u64(json, "format", LIMIT_NUMBER, &found->format, err))
 		return err->code;
 	found->witness = found->format == IDENTITY_FORMAT_WITNESS &&
-			 json_object_get(json, "witness") != NULL;
+			 json_object_get(json, "witness") != nullptr;
 	if (found->format != STORE_FORMAT &&
 	    found->format != STORE_FORMAT_ERASES && !found->witness)
 		return error_set(err, RK_CORRUPT,
@@ -58,10 +58,10 @@ decode(const json_t *json, struct identity *found, struct rk_error *err)
 	    json_get_u64(json, "node", LIMIT_NUMBER, &found->node, err) ||
 	    json_get_text(json, "incarnation", &incarnation, err))
 		return err->code;
-	if (json_object_get(json, "origin") != NULL &&
+	if (json_object_get(json, "origin") != nullptr &&
 	    json_get_text(json, "origin", &origin, err))
 		return err->code;
-	if (json_object_get(json, "joined") != NULL &&
+	if (json_object_get(json, "joined") != nullptr &&
 	    json_get_bool(json, "joined", &found->joined, err))
 		return err->code;
 	if (!is_id_text(cluster) || !is_id_text(incarnation) ||
@@ -110,7 +110,7 @@ static enum rk_code
 check_bytes(struct slice text, const struct identity *found,
 	    struct rk_error *err)
 {
-	struct bytes want = {0};
+	struct bytes want = {};
 	bool same = false;
 	int checksum;
 
@@ -141,7 +141,7 @@ identity_is_founder(const struct identity *identity)
 static enum rk_code
 parse(struct slice text, struct identity *found, struct rk_error *err)
 {
-	json_t *json = NULL;
+	json_t *json = nullptr;
 	enum rk_code rc = json_read(text, IDENTITY_BYTES, &json, err);
 
 	if (!rc)
@@ -156,7 +156,7 @@ enum rk_code
 identity_read(const char *dir, struct identity *found, struct rk_error *err)
 {
 	struct path path = path_join(dir, IDENTITY_NAME);
-	struct bytes text = {0};
+	struct bytes text = {};
 	enum rk_code rc;
 
 	rc = file_read_whole(path.text, IDENTITY_BYTES, &text, err);
@@ -215,7 +215,7 @@ identity_lacks_links(const char *dir)
 static enum rk_code
 store(const char *dir, const struct identity *identity, struct rk_error *err)
 {
-	struct bytes text = {0};
+	struct bytes text = {};
 	enum rk_code rc;
 
 	encode(identity, true, &text);
@@ -286,10 +286,10 @@ is_newer(const char *dir)
 {
 	static const char name[] = ",\"crc32c\":";
 	struct path path = path_join(dir, IDENTITY_NAME);
-	struct bytes text = {0};
+	struct bytes text = {};
 	struct rk_error ignored;
 	const uint8_t *end;
-	json_t *json = NULL;
+	json_t *json = nullptr;
 	uint64_t number;
 	bool is;
 
@@ -300,13 +300,13 @@ is_newer(const char *dir)
 	     json_get_u64(json, "format", LIMIT_NUMBER, &number, &ignored) ==
 		     RK_OK &&
 	     number != STORE_FORMAT && number != STORE_FORMAT_ERASES;
-	end = is ? memmem(text.data, text.len, name, sizeof name - 1) : NULL;
-	if (end != NULL)
+	end = is ? memmem(text.data, text.len, name, sizeof name - 1) : nullptr;
+	if (end != nullptr)
 		is = json_get_u64(json, "crc32c", UINT32_MAX, &number,
 				  &ignored) == RK_OK &&
 		     number == crc32c(0, text.data, (size_t)(end - text.data));
 	else if (is && number == IDENTITY_FORMAT_WITNESS)
-		is = json_object_get(json, "witness") == NULL;
+		is = json_object_get(json, "witness") == nullptr;
 	json_decref(json);
 	bytes_close(&text);
 	return is;

@@ -54,19 +54,20 @@ struct identity {
  * RK_USAGE if the directory belongs to another member or cluster; an empty
  * wanted->cluster matches any cluster, and wanted->node 0 any member.
  * RK_CORRUPT if the format is unsupported or the file is damaged. */
-RK_CHECKED enum rk_code identity_open(const char *dir,
-				      const struct identity *wanted,
-				      struct identity *found, bool *created,
-				      int *lock_fd, struct rk_error *err);
+[[nodiscard]] enum rk_code identity_open(const char *dir,
+					 const struct identity *wanted,
+					 struct identity *found, bool *created,
+					 int *lock_fd, struct rk_error *err);
 
 /* If the file is damaged or missing, restore it from its copy in DIR/log.begun.
  * Does nothing if there is no copy. */
-RK_CHECKED enum rk_code identity_repair(const char *dir, bool *is_repaired,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code identity_repair(const char *dir, bool *is_repaired,
+					   struct rk_error *err);
 
 /* Give a data member's directory STORE_FORMAT_ERASES, unless it has that.
  * RK_REJECTED: the disk is full. */
-RK_CHECKED enum rk_code identity_raise(const char *dir, struct rk_error *err);
+[[nodiscard]] enum rk_code identity_raise(const char *dir,
+					  struct rk_error *err);
 
 /* Append the text of the file, as it was created, to `text`. */
 void identity_encode(const struct identity *identity, struct bytes *text);
@@ -78,19 +79,19 @@ void identity_new_incarnation(char text[STORE_ID_TEXT]);
 bool identity_is_founder(const struct identity *identity);
 
 /* Read the identity in `dir` without a lock. */
-RK_CHECKED enum rk_code identity_read(const char *dir, struct identity *found,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code
+identity_read(const char *dir, struct identity *found, struct rk_error *err);
 
 /* Like identity_read(), but use the copy if identity_repair() would. Changes
  * nothing. */
-RK_CHECKED enum rk_code identity_read_either(const char *dir,
-					     struct identity *found,
-					     struct rk_error *err);
+[[nodiscard]] enum rk_code identity_read_either(const char *dir,
+						struct identity *found,
+						struct rk_error *err);
 
 /* RK_REJECTED if a member uses the directory. Works on a read-only file
  * system. */
-RK_CHECKED enum rk_code identity_check_unused(const char *dir,
-					      struct rk_error *err);
+[[nodiscard]] enum rk_code identity_check_unused(const char *dir,
+						 struct rk_error *err);
 
 /* Whether the file system of an open directory lacks hard links. A data member
  * creates no directory there. */

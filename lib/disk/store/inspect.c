@@ -47,7 +47,7 @@ visit_lines(struct traversal *t, const struct bytes *lines)
 
 	while (p < end && !t->stopped) {
 		newline = memchr(p, '\n', (size_t)(end - p));
-		assert(newline != NULL); /* The scan has checked this. */
+		assert(newline != nullptr); /* The scan has checked this. */
 		line = (struct slice){p, (size_t)(newline + 1 - p)};
 		t->stopped = !t->visit(t->context, line);
 		t->next++;
@@ -61,7 +61,7 @@ visit_all(struct traversal *t, const struct log_scan *scan,
 {
 	rk_index first = scan->now.compacted.index + 1;
 	rk_index end = log_map_end(scan->map);
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	enum rk_code rc = RK_OK;
 	rk_index got;
 
@@ -98,7 +98,7 @@ has_newer_segment(const struct log_files *files)
 	struct rk_error ignored;
 	bool followed;
 
-	followed = log_files_load(&now, files->dir.text, NULL,
+	followed = log_files_load(&now, files->dir.text, nullptr,
 				  LOG_FILES_READ_ONLY, &ignored) == RK_OK &&
 		   newest_batch(&now) > newest_batch(files);
 	log_files_close(&now);
@@ -124,9 +124,9 @@ scan_and_visit(struct traversal *t, struct log_files *files,
 		files->open_ended = false;
 		rc = log_scan_run(&scan, t->source, files, err);
 	}
-	if (!rc && t->visit != NULL)
+	if (!rc && t->visit != nullptr)
 		rc = visit_all(t, &scan, err);
-	else if (rc == RK_CORRUPT && t->visit != NULL && t->last_try)
+	else if (rc == RK_CORRUPT && t->visit != nullptr && t->last_try)
 		(void)(visit_all(t, &scan, &ignored) == RK_OK);
 	if (!rc)
 		log_scan_take(&scan, files, recovered);
@@ -143,9 +143,9 @@ inspect_once(struct traversal *t, struct log_recovered *recovered,
 	struct log_begun begun;
 	enum rk_code rc;
 
-	*seen = (struct segment_range){0};
+	*seen = (struct segment_range){};
 	if (log_begun_read(t->source, &begun, err) ||
-	    log_files_load(&files, log_dir.text, NULL, LOG_FILES_READ_ONLY,
+	    log_files_load(&files, log_dir.text, nullptr, LOG_FILES_READ_ONLY,
 			   err))
 		return err->code;
 	if (files.count == 0)
@@ -166,7 +166,7 @@ inspect_log_dir(const char *dir,
 {
 	struct traversal t = {
 		.visit = visit, .context = context, .source = dir};
-	struct segment_range before = {0};
+	struct segment_range before = {};
 	struct segment_range seen;
 	struct rk_error last = {.code = RK_OK};
 	int i;

@@ -87,7 +87,7 @@ key_writer_close(struct key_writer *w)
 {
 	struct rk_error ignored; /* The next file replaces this one. */
 
-	if (w == NULL)
+	if (w == nullptr)
 		return;
 	file_close(w->fd);
 	if (!w->is_finished)
@@ -108,7 +108,7 @@ struct key_reader {
 void
 key_reader_close(struct key_reader *r)
 {
-	if (r == NULL)
+	if (r == nullptr)
 		return;
 	file_close(r->fd);
 	bytes_close(&r->text);
@@ -150,10 +150,10 @@ read_frame(struct slice line, const char *word, uint64_t *n, uint64_t *m)
 	if (line.len <= len || memcmp(line.data, word, len) != 0)
 		return false;
 	len = line.len - len - 1;
-	blank = m != NULL ? memchr(text, ' ', len) : NULL;
-	if (m == NULL)
+	blank = m != nullptr ? memchr(text, ' ', len) : nullptr;
+	if (m == nullptr)
 		return bytes_parse_u64(text, len, LIMIT_NUMBER, n);
-	return blank != NULL &&
+	return blank != nullptr &&
 	       bytes_parse_u64(text, (size_t)(blank - text), LIMIT_NUMBER, n) &&
 	       bytes_parse_u64(blank + 1, (size_t)(text + len - blank - 1),
 			       UINT32_MAX, m);
@@ -172,10 +172,10 @@ key_reader_open(const char *dir, rk_index *from, struct key_reader **reader,
 	rc = file_open(r->path.text, FILE_READ, &r->fd, err);
 	if (!rc)
 		rc = read_more(r, err);
-	newline = !rc ? memchr(r->text.data, '\n', r->text.len) : NULL;
-	r->used = newline != NULL ? (size_t)(newline + 1 - r->text.data) : 0;
+	newline = !rc ? memchr(r->text.data, '\n', r->text.len) : nullptr;
+	r->used = newline != nullptr ? (size_t)(newline + 1 - r->text.data) : 0;
 	if (!rc && !read_frame((struct slice){r->text.data, r->used}, HEAD,
-			       from, NULL))
+			       from, nullptr))
 		rc = damaged(r, err);
 	if (rc) {
 		key_reader_close(r);
@@ -193,12 +193,12 @@ rows_end(struct slice text)
 {
 	const uint8_t *newline = memrchr(text.data, '\n', text.len);
 	const uint8_t *before;
-	size_t end = newline != NULL ? (size_t)(newline + 1 - text.data) : 0;
+	size_t end = newline != nullptr ? (size_t)(newline + 1 - text.data) : 0;
 
 	if (end == 0)
 		return 0;
 	before = memrchr(text.data, '\n', end - 1);
-	if (before == NULL)
+	if (before == nullptr)
 		return text.data[0] == END[0] ? 0 : end;
 	return before[1] == END[0] ? (size_t)(before + 1 - text.data) : end;
 }
@@ -212,7 +212,7 @@ key_reader_next(struct key_reader *r, struct slice *rows, rk_index *upto,
 	uint64_t crc;
 
 	*upto = 0;
-	*rows = (struct slice){.len = 0};
+	*rows = (struct slice){};
 	if (end > 0) {
 		*rows = (struct slice){left.data, end};
 		r->crc32c = crc32c(r->crc32c, left.data, end);

@@ -24,27 +24,27 @@
 
 /* Writes a temporary file, which replaces the old one when it is finished. */
 struct key_writer;
-RK_CHECKED enum rk_code key_writer_open(const char *dir, rk_index from,
-					struct key_writer **w,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code key_writer_open(const char *dir, rk_index from,
+					   struct key_writer **w,
+					   struct rk_error *err);
 /* Add some rows. RK_REJECTED: the disk is full. */
-RK_CHECKED enum rk_code key_writer_add(struct key_writer *w, struct slice rows,
-				       struct rk_error *err);
-RK_CHECKED enum rk_code key_writer_finish(struct key_writer *w, rk_index upto,
-					  struct rk_error *err);
-/* Free the writer, and remove an unfinished file. `w` may be NULL. */
+[[nodiscard]] enum rk_code
+key_writer_add(struct key_writer *w, struct slice rows, struct rk_error *err);
+[[nodiscard]] enum rk_code
+key_writer_finish(struct key_writer *w, rk_index upto, struct rk_error *err);
+/* Free the writer, and remove an unfinished file. `w` may be null. */
 void key_writer_close(struct key_writer *w);
 
 /* Reads the file. RK_ABSENT if it does not exist. */
 struct key_reader;
-RK_CHECKED enum rk_code key_reader_open(const char *dir, rk_index *from,
-					struct key_reader **r,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code key_reader_open(const char *dir, rk_index *from,
+					   struct key_reader **r,
+					   struct rk_error *err);
 /* Get the next rows, which are valid until the next call. `*upto` is 0 until
  * all rows have been returned. After RK_CORRUPT, discard all rows. */
-RK_CHECKED enum rk_code key_reader_next(struct key_reader *r,
-					struct slice *rows, rk_index *upto,
-					struct rk_error *err);
-void key_reader_close(struct key_reader *r); /* `r` may be NULL. */
+[[nodiscard]] enum rk_code key_reader_next(struct key_reader *r,
+					   struct slice *rows, rk_index *upto,
+					   struct rk_error *err);
+void key_reader_close(struct key_reader *r); /* `r` may be null. */
 
 #endif /* DISK_STORE_KEY_FILE_H */

@@ -66,10 +66,10 @@ next_record_bytes(struct slice lines)
 	if (lines.len <= RECORD_LINES_BYTES)
 		return lines.len;
 	newline = memrchr(lines.data, '\n', RECORD_LINES_BYTES);
-	if (newline == NULL)
+	if (newline == nullptr)
 		newline = memchr(lines.data + RECORD_LINES_BYTES, '\n',
 				 lines.len - RECORD_LINES_BYTES);
-	assert(newline != NULL);
+	assert(newline != nullptr);
 	return (size_t)(newline + 1 - lines.data);
 }
 
@@ -77,7 +77,7 @@ next_record_bytes(struct slice lines)
 static struct line
 line_header(const uint8_t *text, const uint8_t *end)
 {
-	struct line line = {0};
+	struct line line = {};
 	bool is_line = line_head(text, (size_t)(end - text), &line);
 
 	assert(is_line);
@@ -99,14 +99,14 @@ record_type(enum rk_entry_type first)
 static void
 add_lines(struct encoding *e, struct slice lines)
 {
-	const uint8_t *end = lines.data + lines.len, *newline = NULL;
+	const uint8_t *end = lines.data + lines.len, *newline = nullptr;
 	struct line first = line_header(lines.data, end);
 	struct line last = first;
 	struct log_placement_part part = {.kind = LOG_PART_ENTRIES};
 
 	if (lines.len <= RECORD_LINES_BYTES) /* Else it is a single line. */
 		newline = memrchr(lines.data, '\n', lines.len - 1);
-	if (newline != NULL)
+	if (newline != nullptr)
 		last = line_header(newline + 1, end);
 	assert(first.index == e->last.index + 1);
 	assert(first.term >= e->last.term);
@@ -289,7 +289,7 @@ log_batch_count(const struct log *log, const struct log_op *ops, size_t count)
 static enum rk_code
 invalidate_batch(struct log *log, struct slice batch, struct rk_error *err)
 {
-	uint8_t zeros[RECORD_HEAD_BYTES] = {0}, head[RECORD_HEAD_BYTES];
+	uint8_t zeros[RECORD_HEAD_BYTES] = {}, head[RECORD_HEAD_BYTES];
 	size_t got;
 
 	if (file_read_at(log->fd, head, sizeof head, log->at, &got, err))
@@ -440,7 +440,7 @@ struct log_note
 log_note(const struct log *log)
 {
 	if (!log->options.sync)
-		return (struct log_note){.batch = 0};
+		return (struct log_note){};
 	return (struct log_note){
 		.batch = log->batch - (log->is_proven && log->batch > 0),
 		.has_state = true,
@@ -544,7 +544,7 @@ prove_on_full_disk(struct log *log, struct log_placement *placement,
 		   struct rk_error *err)
 {
 	struct rk_error second;
-	enum rk_code rc = write_batch(log, NULL, 0, placement, &second);
+	enum rk_code rc = write_batch(log, nullptr, 0, placement, &second);
 
 	if (!rc || rc == RK_REJECTED)
 		return RK_REJECTED;
@@ -596,15 +596,15 @@ log_wants_proof(const struct log *log)
 void
 log_close(struct log *log)
 {
-	struct log_placement placement = {0};
+	struct log_placement placement = {};
 	struct rk_error ignored;
 	struct log_note note;
 
-	if (log == NULL)
+	if (log == nullptr)
 		return;
 	/* If this fails, only the proof is missing. */
 	if (log->fd >= 0 && log->failed.code == RK_OK && !log->is_proven)
-		(void)!log_write(log, NULL, 0, &placement, &ignored);
+		(void)!log_write(log, nullptr, 0, &placement, &ignored);
 	log_placement_close(&placement);
 	note = log_note(log);
 	note.is_closed = true;

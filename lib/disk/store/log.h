@@ -112,21 +112,21 @@ void log_recovered_close(struct log_recovered *r);
  * log begins. With `keeps_torn_end`, a torn last batch is RK_CORRUPT, too;
  * recovered->torn_bytes is not 0 if nothing else is wrong. The log is not
  * changed in these cases: log_salvage.h repairs it. */
-RK_CHECKED enum rk_code log_open(const char *dir, const struct identity *id,
-				 const struct log_options *options,
-				 struct log_end snapshot, struct log **log,
-				 struct log_map **map,
-				 struct log_recovered *recovered,
-				 struct rk_error *err);
+[[nodiscard]] enum rk_code log_open(const char *dir, const struct identity *id,
+				    const struct log_options *options,
+				    struct log_end snapshot, struct log **log,
+				    struct log_map **map,
+				    struct log_recovered *recovered,
+				    struct rk_error *err);
 
-/* Writer's side. `log` may be NULL. If the last batch has no proof yet (see
+/* Writer's side. `log` may be null. If the last batch has no proof yet (see
  * log_wants_proof()), it is written now. */
 void log_close(struct log *log);
 
 /* RK_CORRUPT if the open segment was deleted or replaced, so that a restart
  * would not find what is written to it. log_write() checks this itself. */
-RK_CHECKED enum rk_code log_check_linked(const struct log *log,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code log_check_linked(const struct log *log,
+					    struct rk_error *err);
 
 /* Whether the last batch needs a proof that it was synced, which is any later
  * batch. Without one, recovery mistakes corruption of the last batch for a torn
@@ -144,26 +144,27 @@ size_t log_batch_count(const struct log *log, const struct log_op *ops,
  * RK_REJECTED: the disk is full. Then nothing of the batch is in the log, and
  * the caller may retry. After any other failure all later calls fail with the
  * same error, as the kernel may have dropped data that it could not write. */
-RK_CHECKED enum rk_code log_write(struct log *log, const struct log_op *ops,
-				  size_t count, struct log_placement *placement,
-				  struct rk_error *err);
+[[nodiscard]] enum rk_code log_write(struct log *log, const struct log_op *ops,
+				     size_t count,
+				     struct log_placement *placement,
+				     struct rk_error *err);
 
 /* Call this after each batch. It reserves disk space for client entries in
  * flight, and more for the member's own records (terms, votes, the first entry
  * of a leader), which client entries never use. The space is in this segment or
  * in a new one, which is added to `*placement`. RK_REJECTED: the disk is full;
  * log_room() tells how much still fits. */
-RK_CHECKED enum rk_code log_reserve(struct log *log,
-				    struct log_placement *placement,
-				    struct rk_error *err);
+[[nodiscard]] enum rk_code log_reserve(struct log *log,
+				       struct log_placement *placement,
+				       struct rk_error *err);
 
 /* Call this only after log_reserve() found space. It reserves space for one
  * batch with `bytes` of client entries, which may be more than log_reserve()
  * allows for. RK_REJECTED: there is no space for this batch, but smaller ones
  * still fit. */
-RK_CHECKED enum rk_code log_reserve_for(struct log *log, uint64_t bytes,
-					struct log_placement *placement,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code log_reserve_for(struct log *log, uint64_t bytes,
+					   struct log_placement *placement,
+					   struct rk_error *err);
 
 /* How many bytes of client entries are guaranteed to fit, as of the last
  * log_reserve(). UINT64_MAX: the disk is not full. */
@@ -187,8 +188,9 @@ enum log_blocks log_blocks(const struct log *log);
 
 /* Prepare a file for the next segment, unless there is one. RK_REJECTED: the
  * writer may need the space itself. Slow; may be called on any thread. */
-RK_CHECKED enum rk_code log_prepare(const char *dir, uint64_t segment_bytes,
-				    enum log_blocks how, struct rk_error *err);
+[[nodiscard]] enum rk_code log_prepare(const char *dir, uint64_t segment_bytes,
+				       enum log_blocks how,
+				       struct rk_error *err);
 
 /* Reader's side. */
 void log_map_free(struct log_map *map);
@@ -198,10 +200,10 @@ void log_map_note(struct log_map *map, const struct log_placement *placement);
  * `max_bytes`, but at least one. `*end` is the index after the last of them.
  * Checksums are verified. RK_ABSENT: the entry `from` is not in the log, or no
  * longer. */
-RK_CHECKED enum rk_code log_map_read(struct log_map *map, rk_index from,
-				     rk_index to, size_t max_bytes,
-				     struct bytes *out, rk_index *end,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code log_map_read(struct log_map *map, rk_index from,
+					rk_index to, size_t max_bytes,
+					struct bytes *out, rk_index *end,
+					struct rk_error *err);
 
 /* Forget all entries up to `index`, and list the files that hold no other
  * entries. The caller calls log_discard() for each of them on another thread,
@@ -213,15 +215,16 @@ void log_map_compact(struct log_map *map, rk_index index, char ***files,
  * old name is durably gone. RK_OK also if the file is gone already. After a
  * failure, retry the same file before the next one. Slow; may be called on any
  * thread. */
-RK_CHECKED enum rk_code log_discard(const char *dir, const char *file,
-				    struct rk_error *err);
+[[nodiscard]] enum rk_code log_discard(const char *dir, const char *file,
+				       struct rk_error *err);
 
 /* Like log_discard(), but never recycle the file, so that its entries are
  * erased. log_remove_old() removes the prepared files, which may be recycled
  * segments, and the copies of torn writes. */
-RK_CHECKED enum rk_code log_remove(const char *dir, const char *file,
-				   struct rk_error *err);
-RK_CHECKED enum rk_code log_remove_old(const char *dir, struct rk_error *err);
+[[nodiscard]] enum rk_code log_remove(const char *dir, const char *file,
+				      struct rk_error *err);
+[[nodiscard]] enum rk_code log_remove_old(const char *dir,
+					  struct rk_error *err);
 
 /* The segments, oldest first. */
 struct log_file_use {
@@ -250,13 +253,13 @@ bool log_segment_is_missing(const char *dir, const char *name);
  * RK_CORRUPT, the valid entries before the damage have been visited, and
  * `*recovered` is unchanged. RK_ABSENT: there is no log, or the member
  * compacted entries before they were visited; these are in a snapshot now. */
-RK_CHECKED enum rk_code
+[[nodiscard]] enum rk_code
 inspect_log_dir(const char *dir,
 		bool (*visit)(void *context, struct slice line), void *context,
 		struct log_recovered *recovered, struct rk_error *err);
 
 /* Like inspect_log_dir(), for one segment file. */
-RK_CHECKED enum rk_code
+[[nodiscard]] enum rk_code
 inspect_log_file(const char *path,
 		 bool (*visit)(void *context, struct slice line), void *context,
 		 struct log_recovered *recovered, struct rk_error *err);

@@ -41,7 +41,7 @@ decode_note(const uint8_t *data)
 	uint64_t batch = bytes_get_u64(data);
 
 	if (!has_checksum(data, STATE_AT))
-		return (struct log_note){.batch = 0};
+		return (struct log_note){};
 	if (!has_checksum(data + STATE_AT, NOTE_BYTES - STATE_AT) ||
 	    bytes_get_u64(data + 16) != batch)
 		return (struct log_note){.batch = batch};
@@ -59,16 +59,16 @@ enum rk_code
 log_begun_read(const char *dir, struct log_begun *b, struct rk_error *err)
 {
 	struct path path = path_join(dir, LOG_BEGUN_NAME);
-	uint8_t data[BEGUN_BYTES] = {0};
+	uint8_t data[BEGUN_BYTES] = {};
 	const uint8_t *at = data + CHECKPOINTS_AT;
 	enum rk_code rc;
 	size_t got;
 	size_t i;
 	int fd;
 
-	_Static_assert(IDENTITY_AT + sizeof b->identity == BEGUN_BYTES,
-		       "the identity has the rest of the sector");
-	*b = (struct log_begun){.is_unreadable = false};
+	static_assert(IDENTITY_AT + sizeof b->identity == BEGUN_BYTES,
+		      "the identity has the rest of the sector");
+	*b = (struct log_begun){};
 	rc = file_open(path.text, FILE_READ, &fd, err);
 	if (rc)
 		return rc == RK_ABSENT ? RK_OK : rc;
@@ -137,7 +137,7 @@ log_begun_accept_end(const char *dir, const struct identity *id,
 bool
 log_begun_is_of(const struct log_begun *b, const struct identity *id)
 {
-	struct bytes text = {0};
+	struct bytes text = {};
 	bool is_same;
 
 	identity_encode(id, &text);
@@ -151,8 +151,8 @@ log_begun_is_of(const struct log_begun *b, const struct identity *id)
 static enum rk_code
 write_identity(int fd, const struct identity *id, struct rk_error *err)
 {
-	uint8_t data[BEGUN_BYTES] = {0};
-	struct bytes text = {0};
+	uint8_t data[BEGUN_BYTES] = {};
+	struct bytes text = {};
 	enum rk_code rc;
 
 	identity_encode(id, &text);
@@ -179,7 +179,7 @@ log_begun_open(const char *dir, const struct identity *id,
 static enum rk_code
 write_note(int fd, const struct log_note *note, struct rk_error *err)
 {
-	uint8_t data[NOTE_BYTES] = {0};
+	uint8_t data[NOTE_BYTES] = {};
 
 	bytes_put_u64(data, note->batch);
 	put_checksum(data, STATE_AT);

@@ -56,46 +56,47 @@ struct log_begun {
 
 /* What is missing or damaged is zero in `*b`. If another process may be writing
  * the log, call this before log_files_load(). */
-RK_CHECKED enum rk_code log_begun_read(const char *dir, struct log_begun *b,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code log_begun_read(const char *dir, struct log_begun *b,
+					  struct rk_error *err);
 
 /* Without a note, only the history shows how far the log has reached. `*end`
  * is its last entry; or 0 if `b` has a note, or if `snapshot` has that entry.
  */
-RK_CHECKED enum rk_code log_begun_find_end(const char *dir,
-					   const struct log_begun *b,
-					   struct log_end snapshot,
-					   rk_index *end, struct rk_error *err);
+[[nodiscard]] enum rk_code log_begun_find_end(const char *dir,
+					      const struct log_begun *b,
+					      struct log_end snapshot,
+					      rk_index *end,
+					      struct rk_error *err);
 
 /* RK_CORRUPT if log_begun_find_end() shows that a log which ends at `last` was
  * cut short. Any other failure leaves that open. */
-RK_CHECKED enum rk_code log_begun_check_end(const char *dir,
-					    struct log_end snapshot,
-					    rk_index last,
-					    struct rk_error *err);
+[[nodiscard]] enum rk_code log_begun_check_end(const char *dir,
+					       struct log_end snapshot,
+					       rk_index last,
+					       struct rk_error *err);
 
 /* Let log_begun_check_end() pass from now on, whatever the history has. */
-RK_CHECKED enum rk_code log_begun_accept_end(const char *dir,
-					     const struct identity *id,
-					     struct rk_error *err);
+[[nodiscard]] enum rk_code log_begun_accept_end(const char *dir,
+						const struct identity *id,
+						struct rk_error *err);
 
 /* Whether the file was written by the member `id`, in this directory. */
 bool log_begun_is_of(const struct log_begun *b, const struct identity *id);
 
 /* Open the file for log_begun_write(); create it if it is missing. `was` is its
  * content. The caller closes `*fd`. */
-RK_CHECKED enum rk_code log_begun_open(const char *dir,
-				       const struct identity *id,
-				       const struct log_begun *was, int *fd,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code log_begun_open(const char *dir,
+					  const struct identity *id,
+					  const struct log_begun *was, int *fd,
+					  struct rk_error *err);
 
 /* Write a note that may be lost: errors are ignored. */
 void log_begun_write(int fd, const struct log_note *note);
 
 /* Write a note and sync it. On a full disk the file may be emptied instead: no
  * earlier note is left after RK_OK. */
-RK_CHECKED enum rk_code log_begun_sync(int fd, const struct log_note *note,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code log_begun_sync(int fd, const struct log_note *note,
+					  struct rk_error *err);
 
 /* Write a checkpoint that may be lost, at the time `now_ms`. Earlier ones stay
  * for some minutes, as a power cut may truncate the history. If `*fd` is -1,
@@ -105,8 +106,8 @@ void log_begun_checkpoint(const char *dir, int *fd,
 
 /* Overwrite the checkpoints within the first `bytes` of the history, and sync
  * the file. Slow; any thread. */
-RK_CHECKED enum rk_code log_begun_drop_checkpoints(const char *dir,
-						   uint64_t bytes,
-						   struct rk_error *err);
+[[nodiscard]] enum rk_code log_begun_drop_checkpoints(const char *dir,
+						      uint64_t bytes,
+						      struct rk_error *err);
 
 #endif /* DISK_STORE_LOG_BEGUN_H */

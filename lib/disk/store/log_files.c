@@ -18,7 +18,7 @@ void
 log_files_close(struct log_files *f)
 {
 	mem_free(f->files);
-	*f = (struct log_files){0};
+	*f = (struct log_files){};
 }
 
 struct path
@@ -30,7 +30,7 @@ log_files_path(const struct log_files *f, size_t i)
 uint64_t
 log_cluster_number(const struct identity *id)
 {
-	return strtoull(id->cluster, NULL, 16);
+	return strtoull(id->cluster, nullptr, 16);
 }
 
 void
@@ -83,15 +83,16 @@ read_head(const char *path, int fd, struct log_file *file, struct rk_error *err)
 	return RK_OK;
 }
 
-/* If `id` is NULL, the segments may belong to any member, but all to the same
+/* If `id` is null, the segments may belong to any member, but all to the same
  * as `first`. */
 static enum rk_code
 check_owner(const char *path, const struct segment_head *head,
 	    const struct identity *id, const struct segment_head *first,
 	    struct rk_error *err)
 {
-	uint64_t cluster = id != NULL ? log_cluster_number(id) : first->cluster;
-	rk_id node = id != NULL ? id->node : first->node;
+	uint64_t cluster =
+		id != nullptr ? log_cluster_number(id) : first->cluster;
+	rk_id node = id != nullptr ? id->node : first->node;
 
 	if (head->cluster == cluster && head->node == node)
 		return RK_OK;
@@ -124,7 +125,7 @@ static enum rk_code
 load_file(struct log_files *f, const char *path, const char *name,
 	  enum log_files_mode mode, struct rk_error *err)
 {
-	struct log_file file = {.seed = 0};
+	struct log_file file = {};
 	enum rk_code rc = RK_OK;
 	int fd;
 
@@ -180,7 +181,7 @@ load_name(struct log_files *f, const char *name, const struct identity *id,
 	     (is_prepared && file_is_cow(f->dir.text, path.text))))
 		return file_unlink(path.text, err);
 	if (!is_temporary && !is_prepared &&
-	    strstr(name, ".seg.torn-") == NULL && f->unknown_count++ == 0)
+	    strstr(name, ".seg.torn-") == nullptr && f->unknown_count++ == 0)
 		snprintf(f->unknown, sizeof f->unknown, "%s", name);
 	return RK_OK;
 }
@@ -235,10 +236,10 @@ enum rk_code
 log_files_load_one(struct log_files *f, const char *path, struct rk_error *err)
 {
 	const char *slash = strrchr(path, '/');
-	const char *name = slash == NULL ? path : slash + 1;
+	const char *name = slash == nullptr ? path : slash + 1;
 
 	*f = (struct log_files){.dir = {"."}};
-	if (slash != NULL)
+	if (slash != nullptr)
 		f->dir = path_printf("%.*s", (int)(name - path), path);
 	if (strlen(name) >= SEGMENT_NAME_BYTES)
 		return error_set(err, RK_USAGE, "%s: not a segment's name",

@@ -48,18 +48,19 @@ enum log_files_mode {
 
 /* Read the headers of all segments in `log_dir`. RK_CORRUPT if a header is
  * damaged or does not match the file name. RK_USAGE if a segment belongs to
- * another member or cluster than `id`, or, if `id` is NULL, than the first
+ * another member or cluster than `id`, or, if `id` is null, than the first
  * segment. */
-RK_CHECKED enum rk_code log_files_load(struct log_files *f, const char *log_dir,
-				       const struct identity *id,
-				       enum log_files_mode mode,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code log_files_load(struct log_files *f,
+					  const char *log_dir,
+					  const struct identity *id,
+					  enum log_files_mode mode,
+					  struct rk_error *err);
 
 /* Sort the files by their first batches. */
 void log_files_sort(struct log_files *f);
 
 /* Read the header of this one file, which may have any name. */
-RK_CHECKED enum rk_code
+[[nodiscard]] enum rk_code
 log_files_load_one(struct log_files *f, const char *path, struct rk_error *err);
 
 /* The path of the segment at position `i`. */

@@ -33,7 +33,7 @@ log_map_free(struct log_map *map)
 {
 	size_t i;
 
-	if (map == NULL)
+	if (map == nullptr)
 		return;
 	for (i = 0; i < map->file_count; i++)
 		file_close(map->files[i].fd);
@@ -111,8 +111,8 @@ note_entries(struct log_map *map, const struct log_placement_part *part)
 	assert(part->index == log_map_end(map));
 	map->files[map->file_count - 1].use =
 		(struct log_file_use){part->index + part->count - 1, part->end};
-	last = map->count > 0 ? &map->extents[map->count - 1] : NULL;
-	if (last != NULL && !map->closed &&
+	last = map->count > 0 ? &map->extents[map->count - 1] : nullptr;
+	if (last != nullptr && !map->closed &&
 	    part->end - last->offset <= LOG_EXTENT_BYTES) {
 		last->count += part->count;
 		last->end = part->end;
@@ -270,7 +270,7 @@ file_of(const struct log_map *map, uint64_t number)
 static void
 close_oldest_file(struct log_map *map)
 {
-	struct log_map_file *oldest = NULL;
+	struct log_map_file *oldest = nullptr;
 	size_t open = 0;
 	size_t i;
 
@@ -278,7 +278,7 @@ close_oldest_file(struct log_map *map)
 		if (map->files[i].fd < 0)
 			continue;
 		open++;
-		if (oldest == NULL || map->files[i].used < oldest->used)
+		if (oldest == nullptr || map->files[i].used < oldest->used)
 			oldest = &map->files[i];
 	}
 	if (open < OPEN_MAX)
@@ -395,7 +395,7 @@ copy_lines(struct reading *r, const struct segment_record *record,
 {
 	const uint8_t *line = record->payload.data;
 	const uint8_t *end = line + record->payload.len;
-	const uint8_t *taken = NULL; /* The first line to append. */
+	const uint8_t *taken = nullptr; /* The first line to append. */
 	rk_index index = record->index;
 	const uint8_t *newline;
 	size_t len;
@@ -403,10 +403,10 @@ copy_lines(struct reading *r, const struct segment_record *record,
 	for (; line < end && index < stop; index++, line = newline + 1) {
 		newline = memchr(line, '\n', (size_t)(end - line));
 		/* Checked when it was written or scanned. */
-		assert(newline != NULL);
+		assert(newline != nullptr);
 		if (index < r->from || index < r->at.index)
 			continue;
-		if (taken == NULL)
+		if (taken == nullptr)
 			taken = line;
 		len = (size_t)(newline + 1 - line);
 		r->full = r->any && len > r->avail;
@@ -415,7 +415,7 @@ copy_lines(struct reading *r, const struct segment_record *record,
 		r->any = true;
 		r->avail -= len < r->avail ? len : r->avail;
 	}
-	if (taken != NULL)
+	if (taken != nullptr)
 		bytes_append(r->out, taken, (size_t)(line - taken));
 	r->at.index = index;
 	if (line == end)
@@ -505,7 +505,7 @@ void
 log_placement_close(struct log_placement *p)
 {
 	mem_free(p->parts);
-	*p = (struct log_placement){0};
+	*p = (struct log_placement){};
 }
 
 void
@@ -514,8 +514,8 @@ log_placement_add(struct log_placement *p,
 {
 	struct log_placement_part *last;
 
-	last = p->count > 0 ? &p->parts[p->count - 1] : NULL;
-	if (part->kind == LOG_PART_ENTRIES && last != NULL &&
+	last = p->count > 0 ? &p->parts[p->count - 1] : nullptr;
+	if (part->kind == LOG_PART_ENTRIES && last != nullptr &&
 	    last->kind == LOG_PART_ENTRIES &&
 	    part->end - last->offset <= LOG_EXTENT_BYTES) {
 		assert(last->index + last->count == part->index);

@@ -343,7 +343,7 @@ open_log(struct recovery *o, struct rk_error *err)
 	/* Write a missing proof now, as the next batch may come much later. If
 	 * the disk is full, the writer retries. */
 	if (log_wants_proof(o->log) &&
-	    log_write(o->log, NULL, 0, &o->placement, err) &&
+	    log_write(o->log, nullptr, 0, &o->placement, err) &&
 	    err->code != RK_REJECTED)
 		return err->code;
 	return leave_cow_segment(o, err);
@@ -367,8 +367,8 @@ log_open(const char *dir, const struct identity *id,
 		*log = o.log;
 		*map = o.scan.map;
 		log_scan_take(&o.scan, &o.files, recovered);
-		o.log = NULL;
-		o.scan.map = NULL;
+		o.log = nullptr;
+		o.scan.map = nullptr;
 	} else {
 		recovered->compacted = o.scan.now.compacted;
 		recovered->torn_bytes =

@@ -215,7 +215,7 @@ log_seal(struct log *log, int fd, uint32_t seed, uint64_t at,
 		.batch = next->first_batch,
 		.payload = {next->id, SEGMENT_ID_BYTES},
 	};
-	struct bytes data = {0};
+	struct bytes data = {};
 	enum rk_code rc;
 
 	record_append(&data, &seal, seed, at);
@@ -392,7 +392,7 @@ log_remove_old(const char *dir, struct rk_error *err)
 	for (i = 0; i < count && !rc; i++) {
 		if (strcmp(names[i], LOG_NEXT_NAME) == 0 ||
 		    strcmp(names[i], LOG_SPARE_NAME) == 0 ||
-		    strstr(names[i], ".torn-") != NULL)
+		    strstr(names[i], ".torn-") != nullptr)
 			rc = log_remove(dir, names[i], err);
 	}
 	file_list_free(names, count);

@@ -39,7 +39,7 @@ see_history(struct log_salvage *s)
 			s, data, to - at < len ? (size_t)(to - at) : len, at);
 		line = (const char *)data;
 		while ((line = memmem(line, (size_t)(end - line), head,
-				      sizeof head - 1)) != NULL) {
+				      sizeof head - 1)) != nullptr) {
 			line += sizeof head - 1;
 			if (bytes_parse_u64(line, strspn(line, "0123456789"),
 					    LIMIT_NUMBER, &index) &&
@@ -77,7 +77,7 @@ log_salvage_free(struct log_salvage *s)
 {
 	size_t i;
 
-	if (s == NULL)
+	if (s == nullptr)
 		return;
 	for (i = 0; i < s->count; i++)
 		bytes_close(&s->spans[i].lines);
@@ -107,9 +107,9 @@ log_salvage_state(const struct log_salvage *s)
 	};
 	const struct span *span = find_span(s, state.whole.index + 1);
 
-	while (span != NULL && span->first <= state.whole.index + 1) {
+	while (span != nullptr && span->first <= state.whole.index + 1) {
 		state.whole = (struct log_end){span_last(span), span->term};
-		span = span + 1 < s->spans + s->count ? span + 1 : NULL;
+		span = span + 1 < s->spans + s->count ? span + 1 : nullptr;
 	}
 	if (s->applied > state.whole.index)
 		state.applied = s->applied;
@@ -117,7 +117,7 @@ log_salvage_state(const struct log_salvage *s)
 				   s->commit_behind > state.whole.index;
 	if (!is_before(state.whole, state.had))
 		state.had = state.whole;
-	else if (span != NULL)
+	else if (span != nullptr)
 		state.missing_to = span->first - 1;
 	else if (state.had.index > state.whole.index)
 		state.missing_to = state.had.index;
@@ -165,7 +165,7 @@ skip_lines(struct slice lines, uint64_t *count)
 
 	for (; *count > 0 && at < end; --*count, at++) {
 		at = memchr(at, '\n', (size_t)(end - at));
-		if (at == NULL)
+		if (at == nullptr)
 			return (struct slice){end, 0};
 	}
 	return (struct slice){at, (size_t)(end - at)};
@@ -225,7 +225,7 @@ log_salvage_read_across(struct log_salvage *s, rk_index from, rk_term term,
 {
 	const struct span *span;
 
-	while (out->len < max_bytes && (span = find_span(s, from)) != NULL &&
+	while (out->len < max_bytes && (span = find_span(s, from)) != nullptr &&
 	       span->term <= term) {
 		if (read_span(s, span, from > span->first ? from : span->first,
 			      out, err))
@@ -265,10 +265,10 @@ log_salvage_next(const struct log_salvage *s, rk_index from)
 
 	for (i = 0; i < s->unsure_count; i++) {
 		if (span_last(&s->unsure[i]) >= from &&
-		    (next == NULL || s->unsure[i].first < next->first))
+		    (next == nullptr || s->unsure[i].first < next->first))
 			next = &s->unsure[i];
 	}
-	return next != NULL && next->first > from ? next->first : from;
+	return next != nullptr && next->first > from ? next->first : from;
 }
 
 /* ---- filling holes ---- */
@@ -321,7 +321,8 @@ log_salvage_is_foreign(const struct log_salvage *s, const struct line *line)
 	    (line->term != h->meta.last.term ||
 	     (h->time_ms != 0 && line->time_ms != h->time_ms)))
 		return true;
-	if (span == NULL || span->first > s->commit || line->index > s->commit)
+	if (span == nullptr || span->first > s->commit ||
+	    line->index > s->commit)
 		return false;
 	if (line->index < span->first)
 		return line->term > span->term;
@@ -335,7 +336,7 @@ log_salvage_is_foreign(const struct log_salvage *s, const struct line *line)
 static rk_index
 confirm_lines(struct log_salvage *s, struct slice lines, rk_index commit)
 {
-	struct line line = {0};
+	struct line line = {};
 	rk_index confirmed = 0;
 	rk_index first = 0;
 	bool is_known;
@@ -351,7 +352,7 @@ confirm_lines(struct log_salvage *s, struct slice lines, rk_index commit)
 		if (is_known && !is_same)
 			break;
 		if (line.index <= commit && line.index == s->commit + 1 &&
-		    (is_known || find_span(s, line.index) == NULL)) {
+		    (is_known || find_span(s, line.index) == nullptr)) {
 			s->commit++;
 			if (!is_same)
 				s->replacing = line.index;
@@ -378,11 +379,11 @@ compare_spans(const void *a, const void *b)
 static uint64_t
 take_lines(struct log_salvage *s, struct slice lines, rk_index confirmed)
 {
-	struct log_salvage taken = {.count = 0};
+	struct log_salvage taken = {};
 	const uint8_t *text = lines.data;
 	const uint8_t *end;
-	struct span *span = NULL;
-	struct line line = {0};
+	struct span *span = nullptr;
+	struct line line = {};
 	uint64_t count = 0;
 	size_t i;
 
@@ -443,8 +444,8 @@ log_salvage_replace(struct log_salvage *s, struct slice lines)
 		return false;
 	while (s->count > 0 && s->spans[s->count - 1].first > settled)
 		bytes_close(&s->spans[--s->count].lines);
-	span = s->count > 0 ? &s->spans[s->count - 1] : NULL;
-	if (span != NULL && span_last(span) > settled)
+	span = s->count > 0 ? &s->spans[s->count - 1] : nullptr;
+	if (span != nullptr && span_last(span) > settled)
 		span->count = settled + 1 - span->first;
 	take_lines(s, lines, LIMIT_NUMBER);
 	s->last = log_salvage_state(s).whole;
@@ -452,31 +453,31 @@ log_salvage_replace(struct log_salvage *s, struct slice lines)
 	return true;
 }
 
-/* The first checkpoint after the byte `at`; NULL: none. */
+/* The first checkpoint after the byte `at`; null: none. */
 static const struct log_checkpoint *
 next_checkpoint(const struct log_salvage *s, uint64_t at)
 {
 	const struct log_checkpoint *all = s->begun.checkpoints;
-	const struct log_checkpoint *next = NULL;
+	const struct log_checkpoint *next = nullptr;
 	size_t i;
 
 	for (i = 0; i < LOG_CHECKPOINTS; i++)
 		if (all[i].bytes > at &&
-		    (next == NULL || all[i].bytes < next->bytes))
+		    (next == nullptr || all[i].bytes < next->bytes))
 			next = &all[i];
 	return next;
 }
 
-/* The last checkpoint that is not after the byte `at`; NULL: there is none
+/* The last checkpoint that is not after the byte `at`; null: there is none
  * behind the snapshot. */
 static const struct log_checkpoint *
 last_checkpoint(const struct log_salvage *s, uint64_t at)
 {
 	const struct log_checkpoint *next;
-	const struct log_checkpoint *last = NULL;
+	const struct log_checkpoint *last = nullptr;
 
 	for (next = next_checkpoint(s, snapshot_end(s->snapshot));
-	     next != NULL && next->bytes <= at;
+	     next != nullptr && next->bytes <= at;
 	     next = next_checkpoint(s, next->bytes))
 		last = next;
 	return last;
@@ -497,14 +498,14 @@ log_salvage_history_range(const struct log_salvage *s, uint64_t *from,
 
 	*from = snapshot_end(s->snapshot);
 	last = last_checkpoint(s, *from + HISTORY_MOST_BYTES);
-	*to = last != NULL ? last->bytes : *from;
+	*to = last != nullptr ? last->bytes : *from;
 }
 
 void
 log_salvage_history_read(const struct log_salvage *s, uint8_t *data, size_t len,
 			 uint64_t offset)
 {
-	struct history_files parts = {.count = 0};
+	struct history_files parts = {};
 	struct rk_error ignored;
 
 	if (history_files_read(s->dir, &(struct beginning){.offset = offset},
@@ -521,19 +522,19 @@ log_salvage_use_history(struct log_salvage *s)
 	uint32_t crc = snapshot_end_crc32c(s->snapshot);
 	uint8_t *data = mem_alloc(CHUNK_BYTES, 1);
 	const struct log_checkpoint *next;
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	size_t confirmed = 0;
 	struct slice wanted;
 	uint64_t count;
 	size_t len;
 
-	while ((next = next_checkpoint(s, at)) != NULL) {
+	while ((next = next_checkpoint(s, at)) != nullptr) {
 		len = next->bytes - at < CHUNK_BYTES
 			      ? (size_t)(next->bytes - at)
 			      : CHUNK_BYTES;
 		memset(data, 0, len);
 		log_salvage_history_read(s, data, len, at);
-		if (memchr(data, 0, len) != NULL)
+		if (memchr(data, 0, len) != nullptr)
 			break;
 		at += len;
 		crc = crc32c(crc, data, len);
@@ -584,8 +585,8 @@ log_salvage_use_histories(struct log_salvage *s, uint8_t *const *copies,
 	uint8_t *text;
 
 	log_salvage_history_range(s, &piece.from, &piece.to);
-	text = mem_resize(NULL, (size_t)(piece.to - piece.from), 1);
-	for (; (last = last_checkpoint(s, piece.to)) != NULL; piece.to--) {
+	text = mem_resize(nullptr, (size_t)(piece.to - piece.from), 1);
+	for (; (last = last_checkpoint(s, piece.to)) != nullptr; piece.to--) {
 		piece.to = last->bytes;
 		piece.crc32c = last->crc32c;
 		if (!merge_copies(&piece, copies, count, text))
@@ -626,9 +627,9 @@ static enum rk_code
 copy_entries(struct log_salvage *s, struct log *log, rk_index whole,
 	     struct rk_error *err)
 {
-	struct log_placement placement = {0};
-	struct bytes lines = {0};
-	struct log_op op = {.count = 0};
+	struct log_placement placement = {};
+	struct bytes lines = {};
+	struct log_op op = {};
 	rk_index next = log->last.index + 1;
 	enum rk_code rc = RK_OK;
 
@@ -643,7 +644,7 @@ copy_entries(struct log_salvage *s, struct log *log, rk_index whole,
 			rc = log_write(log, &op, 1, &placement, err);
 	}
 	if (!rc)
-		rc = log_write(log, NULL, 0, &placement, err);
+		rc = log_write(log, nullptr, 0, &placement, err);
 	log_placement_close(&placement);
 	bytes_close(&lines);
 	return rc;

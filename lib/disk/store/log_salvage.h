@@ -58,12 +58,11 @@ struct log_salvaged {
 
 /* Read DIR/log. `snapshot` is the newest valid one, or all zeros; it must stay
  * valid until log_salvage_free(). */
-RK_CHECKED enum rk_code log_salvage_open(const char *dir,
-					 const struct identity *id,
-					 const struct snapshot_header *snapshot,
-					 struct log_salvage **salvage,
-					 struct rk_error *err);
-void log_salvage_free(struct log_salvage *s); /* `s` may be NULL. */
+[[nodiscard]] enum rk_code
+log_salvage_open(const char *dir, const struct identity *id,
+		 const struct snapshot_header *snapshot,
+		 struct log_salvage **salvage, struct rk_error *err);
+void log_salvage_free(struct log_salvage *s); /* `s` may be null. */
 
 struct log_salvaged log_salvage_state(const struct log_salvage *s);
 
@@ -79,8 +78,8 @@ uint64_t log_salvage_use_history(struct log_salvage *s);
 
 /* If the note in DIR/log.begun is lost, count the entries that only the history
  * still has as missing: they are committed. */
-RK_CHECKED enum rk_code log_salvage_expect_history(struct log_salvage *s,
-						   struct rk_error *err);
+[[nodiscard]] enum rk_code log_salvage_expect_history(struct log_salvage *s,
+						      struct rk_error *err);
 
 /* The bytes [*from, *to) of the history are behind the snapshot, and have
  * checkpoints. */
@@ -121,25 +120,25 @@ bool log_salvage_replace(struct log_salvage *s, struct slice lines);
 
 /* Append consecutive lines from the entry `from` on, until there are
  * `max_bytes` or more. There are none if that entry is missing. */
-RK_CHECKED enum rk_code log_salvage_read(struct log_salvage *s, rk_index from,
-					 size_t max_bytes, struct bytes *out,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code log_salvage_read(struct log_salvage *s,
+					    rk_index from, size_t max_bytes,
+					    struct bytes *out,
+					    struct rk_error *err);
 
 /* Like log_salvage_read(), but skip holes, and end before a term later than
  * `term`. */
-RK_CHECKED enum rk_code log_salvage_read_across(struct log_salvage *s,
-						rk_index from, rk_term term,
-						size_t max_bytes,
-						struct bytes *out,
-						struct rk_error *err);
+[[nodiscard]] enum rk_code log_salvage_read_across(struct log_salvage *s,
+						   rk_index from, rk_term term,
+						   size_t max_bytes,
+						   struct bytes *out,
+						   struct rk_error *err);
 
 /* As log_salvage_read(), but of the entries that a gap may have replaced. They
  * were in this log together once, so a later entry of their term confirms them
  * in another log. Never offer them as committed. */
-RK_CHECKED enum rk_code log_salvage_read_unsure(struct log_salvage *s,
-						rk_index from, size_t max_bytes,
-						struct bytes *out,
-						struct rk_error *err);
+[[nodiscard]] enum rk_code
+log_salvage_read_unsure(struct log_salvage *s, rk_index from, size_t max_bytes,
+			struct bytes *out, struct rk_error *err);
 
 /* The first entry from `from` on that is left, also if it is unsure; `from` if
  * there is none. */
@@ -156,7 +155,7 @@ bool log_salvage_leaves_out(const struct log_salvage *s);
  * `keeps_old`, the old segments stay as NAME.torn-0.
  * After a crash in between, the log is salvaged again, with the same result.
  * RK_REJECTED: the disk is full, and nothing was changed. */
-RK_CHECKED enum rk_code log_salvage_write(struct log_salvage *s, bool keeps_old,
-					  struct rk_error *err);
+[[nodiscard]] enum rk_code
+log_salvage_write(struct log_salvage *s, bool keeps_old, struct rk_error *err);
 
 #endif /* DISK_STORE_LOG_SALVAGE_H */

@@ -68,18 +68,19 @@ struct log_salvage {
 };
 
 /* Read the segments, and find the spans and the end of the log. */
-RK_CHECKED enum rk_code salvage_scan(struct log_salvage *s,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code salvage_scan(struct log_salvage *s,
+					struct rk_error *err);
 
 /* Make `file` the current one, to be read `chunk` bytes at a time. */
-RK_CHECKED enum rk_code salvage_enter_file(struct log_salvage *s, size_t file,
-					   size_t chunk, struct rk_error *err);
+[[nodiscard]] enum rk_code salvage_enter_file(struct log_salvage *s,
+					      size_t file, size_t chunk,
+					      struct rk_error *err);
 
 /* Read a record of the current file that was valid before. */
-RK_CHECKED enum rk_code salvage_read_again(struct log_salvage *s,
-					   uint64_t offset,
-					   struct segment_record *r,
-					   struct rk_error *err);
+[[nodiscard]] enum rk_code salvage_read_again(struct log_salvage *s,
+					      uint64_t offset,
+					      struct segment_record *r,
+					      struct rk_error *err);
 
 /* ---- spans ---- */
 
@@ -89,7 +90,7 @@ span_last(const struct span *span)
 	return span->first + span->count - 1;
 }
 
-/* The first span that ends at `index` or later; NULL: none. */
+/* The first span that ends at `index` or later; null: none. */
 static inline const struct span *
 find_span(const struct log_salvage *s, rk_index index)
 {
@@ -104,7 +105,7 @@ find_span(const struct log_salvage *s, rk_index index)
 		else
 			high = middle;
 	}
-	return low < s->count ? &s->spans[low] : NULL;
+	return low < s->count ? &s->spans[low] : nullptr;
 }
 
 static inline struct span *
@@ -115,13 +116,13 @@ add_span(struct log_salvage *s, struct span span)
 	return &s->spans[s->count++];
 }
 
-/* Add an entry to `span`, which may be NULL, or else to a new one. */
+/* Add an entry to `span`, which may be null, or else to a new one. */
 static inline struct span *
 add_entry(struct log_salvage *s, struct span *span, const struct line *line)
 {
 	bool is_configuration = line->type == RK_ENTRY_CONFIGURATION;
 
-	if (span == NULL || span->term != line->term ||
+	if (span == nullptr || span->term != line->term ||
 	    span_last(span) + 1 != line->index || span->is_configuration ||
 	    is_configuration || span->lines.len >= CHUNK_BYTES)
 		span = add_span(
@@ -139,7 +140,7 @@ term_above(const struct log_salvage *s, rk_index index)
 {
 	const struct span *span = find_span(s, index);
 
-	if (span != NULL)
+	if (span != nullptr)
 		return span->term;
 	return index <= s->last.index ? s->last.term : 0;
 }
@@ -149,7 +150,7 @@ has_entry(const struct log_salvage *s, rk_index index)
 {
 	const struct span *span = find_span(s, index);
 
-	return span != NULL && span->first <= index;
+	return span != nullptr && span->first <= index;
 }
 
 /* Whether a log that ends at `end` is older than one that ends at `other`. */

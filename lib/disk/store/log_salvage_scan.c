@@ -142,7 +142,7 @@ find_pair(struct log_salvage *s, uint64_t at, struct pair *p,
 static enum rk_code
 find_seed(struct log_salvage *s, struct log_file *file, struct rk_error *err)
 {
-	struct pair p = {.next = SEGMENT_HEAD_BYTES}, newest = {.next = 0};
+	struct pair p = {.next = SEGMENT_HEAD_BYTES}, newest = {};
 
 	do {
 		if (find_pair(s, p.next, &p, err))
@@ -178,7 +178,7 @@ list_files(struct log_salvage *s, struct rk_error *err)
 		file = &s->files.files[i];
 		if (!file->is_headless)
 			continue;
-		file->head = (struct segment_head){.first_batch = 0};
+		file->head = (struct segment_head){};
 		if (salvage_enter_file(s, i, CHUNK_BYTES, err) ||
 		    find_seed(s, file, err))
 			return err->code;
@@ -248,8 +248,8 @@ end_at(struct scan *c, struct log_end last)
 		close_gap(c);
 	while (s->count > 0 && s->spans[s->count - 1].first > last.index)
 		s->count--;
-	span = s->count > 0 ? &s->spans[s->count - 1] : NULL;
-	if (span != NULL && span_last(span) >= last.index) {
+	span = s->count > 0 ? &s->spans[s->count - 1] : nullptr;
+	if (span != nullptr && span_last(span) >= last.index) {
 		span->count = last.index + 1 - span->first;
 		if (last.term == 0 && span->run == c->run)
 			last.term = span->term;
@@ -270,8 +270,8 @@ apply_entries(struct scan *c, const struct segment_record *r, uint64_t offset)
 {
 	struct log_salvage *s = c->s;
 	struct slice rest = r->payload;
-	struct span *span = NULL;
-	struct line line = {0};
+	struct span *span = nullptr;
+	struct line line = {};
 	rk_term before;
 
 	if (r->index != s->last.index + 1)
@@ -468,7 +468,7 @@ lacks_newest_file(const struct log_salvage *s)
 
 	for (i = 0; i < count; i++) {
 		if (files[i].is_headless &&
-		    strtoull(files[i].name, NULL, 10) > s->last.index + 1)
+		    strtoull(files[i].name, nullptr, 10) > s->last.index + 1)
 			return true;
 		if (files[i].head.first_batch == 0 &&
 		    strcmp(files[i].name, files[count - 1].name) >= 0)
@@ -628,7 +628,7 @@ begins_after(const struct log_salvage *s, struct log_end last)
 	const struct log_file *oldest = s->files.files;
 
 	return s->files.count > 0 && oldest->head.first_batch != 0 &&
-	       strtoull(oldest->name, NULL, 10) == last.index + 1 &&
+	       strtoull(oldest->name, nullptr, 10) == last.index + 1 &&
 	       (oldest->head.last.term == 0 ||
 		oldest->head.last.term == last.term);
 }
@@ -641,7 +641,7 @@ continues(const struct log_salvage *s, struct log_end last)
 
 	if (term_above(s, last.index) == last.term)
 		return true;
-	if (next == NULL || next->first <= last.index)
+	if (next == nullptr || next->first <= last.index)
 		return false;
 	return begins_after(s, last) || (next->first == last.index + 1 &&
 					 next->term_before == last.term);

@@ -62,7 +62,7 @@ log_recovered_close(struct log_recovered *r)
 	mem_free(r->runs);
 	mem_free(r->sizes);
 	mem_free(r->configurations);
-	*r = (struct log_recovered){0};
+	*r = (struct log_recovered){};
 }
 
 struct log_end
@@ -194,7 +194,7 @@ add_record(struct batch *b, const struct segment_record *r, uint64_t offset)
 		.end = offset + r->size,
 	};
 	struct slice rest = r->payload;
-	struct line line = {0};
+	struct line line = {};
 
 	do {
 		p.line_bytes = 0;
@@ -458,7 +458,7 @@ static enum rk_code
 find_end(struct walk *w, struct rk_error *err)
 {
 	struct log_scan *scan = w->scan;
-	struct segment_found found = {0};
+	struct segment_found found = {};
 
 	while (!scan->is_sealed) {
 		if (segment_search(&w->reader, w->at, file_at(w)->seed,
@@ -468,7 +468,7 @@ find_end(struct walk *w, struct rk_error *err)
 			break;
 		if (rescan(w, err))
 			return err->code;
-		found = (struct segment_found){0};
+		found = (struct segment_found){};
 	}
 	if (scan->is_sealed && !w->files->open_ended)
 		return report_gap(w, err);
@@ -611,7 +611,7 @@ log_scan_take(struct log_scan *scan, const struct log_files *files,
 	      struct log_recovered *recovered)
 {
 	*recovered = scan->now;
-	scan->now = (struct log_recovered){0};
+	scan->now = (struct log_recovered){};
 	recovered->torn_bytes = scan->torn_end - scan->end;
 	recovered->unknown_files = files->unknown_count;
 	memcpy(recovered->unknown_file, files->unknown,
@@ -623,5 +623,5 @@ log_scan_close(struct log_scan *scan)
 {
 	log_recovered_close(&scan->now);
 	log_map_free(scan->map);
-	*scan = (struct log_scan){0};
+	*scan = (struct log_scan){};
 }

@@ -35,9 +35,10 @@ struct log_scan {
  * `*scan`, also after a failure. With RK_CORRUPT the message names file, byte
  * and index; its hint shows how to read the valid entries with raft-dump, with
  * `source` as argument. */
-RK_CHECKED enum rk_code log_scan_run(struct log_scan *scan, const char *source,
-				     const struct log_files *files,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code log_scan_run(struct log_scan *scan,
+					const char *source,
+					const struct log_files *files,
+					struct rk_error *err);
 
 /* Move the results of a successful scan of `files` to `*recovered`. */
 void log_scan_take(struct log_scan *scan, const struct log_files *files,

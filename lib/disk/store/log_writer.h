@@ -87,14 +87,14 @@ struct log_note log_note(const struct log *log);
 /* Start a new segment with disk space for `space` bytes. Its first batch will
  * be `log->batch + 1`. RK_REJECTED: the disk is full, and the log stays in its
  * segment. */
-RK_CHECKED enum rk_code log_roll(struct log *log, uint64_t space,
-				 struct rk_error *err);
+[[nodiscard]] enum rk_code log_roll(struct log *log, uint64_t space,
+				    struct rk_error *err);
 
 /* Direct a writer without a segment to the new file `path`, and return its
  * header in `*head`. */
-RK_CHECKED enum rk_code log_begin_file(struct log *log, const char *path,
-				       struct segment_head *head,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code log_begin_file(struct log *log, const char *path,
+					  struct segment_head *head,
+					  struct rk_error *err);
 
 /* `bytes` (LOG_RESERVE_BYTES or LOG_IN_FLIGHT_BYTES), but at most an eighth of
  * a segment. */
@@ -103,24 +103,26 @@ uint64_t log_cap_reserve(const struct log *log, uint64_t bytes);
 /* Reserve blocks up to the offset `to` in the file `fd`, which has `size`
  * bytes. If the file system does not support this, write zeros; the file then
  * grows. */
-RK_CHECKED enum rk_code log_reserve_blocks(int fd, uint64_t size, uint64_t to,
-					   struct rk_error *err);
+[[nodiscard]] enum rk_code
+log_reserve_blocks(int fd, uint64_t size, uint64_t to, struct rk_error *err);
 
 /* Write zeros to the bytes [from, to) of the file `fd`. */
-RK_CHECKED enum rk_code log_write_zeros(int fd, uint64_t from, uint64_t to,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code log_write_zeros(int fd, uint64_t from, uint64_t to,
+					   struct rk_error *err);
 
 /* Write a seal at the offset `at` in `fd`; `next` is the header of the next
  * segment. */
-RK_CHECKED enum rk_code log_seal(struct log *log, int fd, uint32_t seed,
-				 uint64_t at, const struct segment_head *next,
-				 struct rk_error *err);
+[[nodiscard]] enum rk_code log_seal(struct log *log, int fd, uint32_t seed,
+				    uint64_t at,
+				    const struct segment_head *next,
+				    struct rk_error *err);
 
 /* Make the file at least `end` bytes long, before a batch is written there.
  * RK_REJECTED: the disk is full. */
-RK_CHECKED enum rk_code log_grow(struct log *log, uint64_t end,
-				 struct rk_error *err);
+[[nodiscard]] enum rk_code log_grow(struct log *log, uint64_t end,
+				    struct rk_error *err);
 
-RK_CHECKED enum rk_code log_sync(struct log *log, int fd, struct rk_error *err);
+[[nodiscard]] enum rk_code log_sync(struct log *log, int fd,
+				    struct rk_error *err);
 
 #endif /* DISK_STORE_LOG_WRITER_H */

@@ -13,8 +13,8 @@
 #define HEAD_CRC_AT   (SEGMENT_HEAD_BYTES - 4)
 #define HEAD_ZEROS_AT 96
 
-_Static_assert(SEGMENT_HEAD_BYTES % RECORD_ALIGN == 0, "records are aligned");
-_Static_assert(RECORD_HEAD_BYTES % RECORD_ALIGN == 0, "payloads are aligned");
+static_assert(SEGMENT_HEAD_BYTES % RECORD_ALIGN == 0, "records are aligned");
+static_assert(RECORD_HEAD_BYTES % RECORD_ALIGN == 0, "payloads are aligned");
 
 static const char magic[8] = {'r', 'k', '-', 's', 'e', 'g', 'm', '\n'};
 

@@ -129,7 +129,7 @@ void segment_head_encode(const struct segment_head *head,
 
 /* RK_CORRUPT if segment_head_encode() cannot have written these bytes, or if
  * the format is unsupported. The message does not name the file. */
-RK_CHECKED enum rk_code
+[[nodiscard]] enum rk_code
 segment_head_decode(const uint8_t data[SEGMENT_HEAD_BYTES],
 		    struct segment_head *head, struct rk_error *err);
 
@@ -178,18 +178,18 @@ void segment_reader_forget(struct segment_reader *r);
 /* Set `*data` to the file's bytes from `offset` on, and `*got` to their number:
  * at least `need`, unless the file ends before. They are valid until the next
  * call. */
-RK_CHECKED enum rk_code segment_reader_get(struct segment_reader *r,
-					   uint64_t offset, size_t need,
-					   const uint8_t **data, size_t *got,
-					   struct rk_error *err);
+[[nodiscard]] enum rk_code segment_reader_get(struct segment_reader *r,
+					      uint64_t offset, size_t need,
+					      const uint8_t **data, size_t *got,
+					      struct rk_error *err);
 
 /* Read the record at `offset`; its payload is valid until the next call.
  * `*valid` is false if there is no valid record. */
-RK_CHECKED enum rk_code segment_reader_record(struct segment_reader *r,
-					      uint64_t offset, uint32_t seed,
-					      struct segment_record *record,
-					      bool *valid,
-					      struct rk_error *err);
+[[nodiscard]] enum rk_code segment_reader_record(struct segment_reader *r,
+						 uint64_t offset, uint32_t seed,
+						 struct segment_record *record,
+						 bool *valid,
+						 struct rk_error *err);
 
 /* The result of segment_search(). */
 struct segment_found {
@@ -204,9 +204,10 @@ struct segment_found {
 /* Look for valid records at each possible offset from `from` to the end of the
  * file. Slow; only needed after the last record of a segment, or after
  * damage. */
-RK_CHECKED enum rk_code segment_search(struct segment_reader *r, uint64_t from,
-				       uint32_t seed, uint64_t batch,
-				       struct segment_found *found,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code segment_search(struct segment_reader *r,
+					  uint64_t from, uint32_t seed,
+					  uint64_t batch,
+					  struct segment_found *found,
+					  struct rk_error *err);
 
 #endif /* DISK_STORE_SEGMENT_H */

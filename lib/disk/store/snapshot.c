@@ -35,7 +35,7 @@ list_ends(const char *dir, const char *suffix, struct log_end **ends,
 	size_t n;
 	size_t i;
 
-	*ends = NULL;
+	*ends = nullptr;
 	*count = 0;
 	if (file_list(snapshot_dir_path(dir).text, &names, &n, err))
 		return err->code == RK_ABSENT ? RK_OK : err->code;
@@ -192,15 +192,15 @@ verify_or_amend(const char *dir, const struct history_files *p,
 /* ---- finding the newest ---- */
 
 /* Check that the payload is intact, and store its checksums in `sums`. If
- * `sums` is NULL, check only the size. */
+ * `sums` is null, check only the size. */
 static enum rk_code
 check_payload(const char *dir, struct snapshot_header *h, struct sums *sums,
 	      bool at_startup, struct rk_error *err)
 {
-	struct history_files parts = {.count = 0};
+	struct history_files parts = {};
 	enum rk_code rc = snapshot_open(dir, h, FILE_READ, &parts, err);
 
-	if (!rc && sums != NULL &&
+	if (!rc && sums != nullptr &&
 	    verify_or_amend(dir, &parts, h, sums, at_startup, err))
 		rc = error_wrap(err, "%s",
 				snapshot_data_path(dir, h->meta.last).text);
@@ -245,7 +245,7 @@ use_unverified(const char *dir, const struct snapshot_header *h,
 	       const struct sums *known, struct sums *sums,
 	       struct rk_error *err)
 {
-	struct history_files parts = {.count = 0};
+	struct history_files parts = {};
 	enum rk_code rc = complete_files(dir, h, err);
 
 	if (!rc)
@@ -274,7 +274,7 @@ static bool
 sums_cover(const char *dir, const struct sums *sums,
 	   const struct snapshot_header *h)
 {
-	struct erased_list list = {.count = 0};
+	struct erased_list list = {};
 	struct rk_error ignored;
 	bool is = sums->bytes > snapshot_end(h) &&
 		  sums->begin.offset <= h->begin.offset &&
@@ -291,7 +291,7 @@ static enum rk_code
 resume_payload(const char *dir, struct snapshot_header *h, struct sums *sums,
 	       struct rk_error *err)
 {
-	struct sums known = {0};
+	struct sums known = {};
 	enum rk_code rc;
 
 	snapshot_sums_load(dir, &known);
@@ -351,7 +351,7 @@ find_newest(const char *dir, struct sums *sums, bool at_startup,
 		return err->code;
 	if (count == 0)
 		return error_set(err, RK_ABSENT, "%s: no snapshot", dir);
-	if (sums != NULL && sync_names(dir, err)) {
+	if (sums != nullptr && sync_names(dir, err)) {
 		mem_free(ends);
 		return err->code;
 	}
@@ -361,7 +361,8 @@ find_newest(const char *dir, struct sums *sums, bool at_startup,
 			break;
 		if (*skipped == 0)
 			first = *err;
-		if (sums != NULL) /* They may describe the damaged payload. */
+		if (sums !=
+		    nullptr) /* They may describe the damaged payload. */
 			sums_close(sums);
 	}
 	mem_free(ends);
@@ -377,9 +378,9 @@ enum rk_code
 snapshot_newest(const char *dir, bool verify, struct snapshot_header *h,
 		size_t *skipped, struct rk_error *err)
 {
-	struct sums sums = {0};
-	enum rk_code rc =
-		find_newest(dir, verify ? &sums : NULL, false, h, skipped, err);
+	struct sums sums = {};
+	enum rk_code rc = find_newest(dir, verify ? &sums : nullptr, false, h,
+				      skipped, err);
 
 	sums_close(&sums);
 	return rc;
@@ -389,7 +390,7 @@ enum rk_code
 snapshot_resume(const char *dir, struct snapshot_header *h, struct sums *sums,
 		bool *is_new, size_t *skipped, struct rk_error *err)
 {
-	struct sums known = {0};
+	struct sums known = {};
 	enum rk_code rc = find_newest(dir, sums, true, h, skipped, err);
 
 	snapshot_sums_load(dir, &known);
@@ -409,13 +410,13 @@ snapshot_list(const char *dir, struct snapshot_header **headers, size_t *count,
 	size_t n;
 	size_t i;
 
-	*headers = NULL;
+	*headers = nullptr;
 	*count = 0;
 	if (list_ends(dir, ".json", &ends, &n, err))
 		return err->code;
 	*headers = mem_alloc(n, sizeof **headers);
 	for (i = 0; i < n; i++)
-		if (load(dir, ends[i], NULL, false, &(*headers)[*count],
+		if (load(dir, ends[i], nullptr, false, &(*headers)[*count],
 			 &ignored) == RK_OK)
 			++*count;
 	mem_free(ends);
@@ -444,7 +445,7 @@ bool
 snapshot_restore_header(const char *dir)
 {
 	struct snapshot_header copy;
-	struct snapshot_header h = {0};
+	struct snapshot_header h = {};
 	struct rk_error ignored;
 	struct log_end *ends;
 	enum rk_code rc = RK_OK;
@@ -477,12 +478,13 @@ link_payload(const char *dir, const char *payload_path,
 	struct path data = snapshot_data_path(dir, h->meta.last);
 	struct path first = history_first_path(dir);
 
-	if (payload_path == NULL && h->begin.index <= 1)
+	if (payload_path == nullptr && h->begin.index <= 1)
 		payload_path = first.text;
 	if (file_remove(data.text, err))
 		return err->code;
-	return payload_path == NULL ? history_files_sync(dir, err)
-				    : file_link(payload_path, data.text, err);
+	return payload_path == nullptr
+		       ? history_files_sync(dir, err)
+		       : file_link(payload_path, data.text, err);
 }
 
 enum rk_code
@@ -490,7 +492,7 @@ snapshot_take(const char *dir, const char *payload_path,
 	      const struct snapshot_header *h, struct rk_error *err)
 {
 	struct snapshot_header existing;
-	struct sums sums = {0};
+	struct sums sums = {};
 	struct rk_error ignored;
 	enum rk_code rc;
 
@@ -538,7 +540,7 @@ snapshot_remove_damaged(const char *dir, struct log_end newest)
 		return 0;
 	for (i = 0; i < count; i++) {
 		const struct path path = snapshot_path(dir, ends[i], ".json");
-		struct snapshot_header h = {0};
+		struct snapshot_header h = {};
 
 		if (ends[i].index < newest.index &&
 		    snapshot_header_load(path.text, &h, &ignored) == RK_CORRUPT)
@@ -584,8 +586,8 @@ snapshot_to_history(const char *dir, const struct snapshot_header *h,
 	if (h->begin.index <= 1) {
 		*where = history_first_path(dir);
 		return history_files_renew(
-			dir, h->meta.last.index > 0 ? data.text : NULL, parts,
-			err);
+			dir, h->meta.last.index > 0 ? data.text : nullptr,
+			parts, err);
 	}
 	*where = history_dir_path(dir);
 	/* A received snapshot has a file of its own. */
@@ -610,7 +612,7 @@ trim(const char *dir, struct snapshot_header *h, const struct beginning *begin,
      struct rk_error *err)
 {
 	uint64_t end = snapshot_end(h);
-	struct history_files parts = {.count = 0};
+	struct history_files parts = {};
 	enum rk_code rc;
 
 	rc = history_files_open(dir, begin, end, FILE_READ, &parts, err);

@@ -65,9 +65,9 @@ void snapshot_header_close(struct snapshot_header *h);
 bool snapshot_is_bare(const struct snapshot_header *h);
 
 /* Add the erased entries in the payload to `list`, which the caller closes. */
-RK_CHECKED enum rk_code snapshot_header_erased(const struct snapshot_header *h,
-					       struct erased_list *list,
-					       struct rk_error *err);
+[[nodiscard]] enum rk_code
+snapshot_header_erased(const struct snapshot_header *h,
+		       struct erased_list *list, struct rk_error *err);
 
 /* Convert the header to the public structure. */
 void snapshot_header_describe(const struct snapshot_header *h,
@@ -83,14 +83,14 @@ uint32_t snapshot_end_crc32c(const struct snapshot_header *h);
 /* Write the header as one line with a newline, and read that line. RK_CORRUPT
  * if its checksum is wrong or it is not a header. */
 void snapshot_header_encode(const struct snapshot_header *h, struct bytes *out);
-RK_CHECKED enum rk_code snapshot_header_decode(struct slice line,
-					       struct snapshot_header *h,
-					       struct rk_error *err);
+[[nodiscard]] enum rk_code snapshot_header_decode(struct slice line,
+						  struct snapshot_header *h,
+						  struct rk_error *err);
 
 /* Read the header in the file `path`. */
-RK_CHECKED enum rk_code snapshot_header_load(const char *path,
-					     struct snapshot_header *h,
-					     struct rk_error *err);
+[[nodiscard]] enum rk_code snapshot_header_load(const char *path,
+						struct snapshot_header *h,
+						struct rk_error *err);
 
 /* Whether the size and total checksum of `sums` match the end of the
  * payload. */
@@ -100,17 +100,18 @@ bool snapshot_has_sums(const struct snapshot_header *h,
 /* Sync the snapshot directory; RK_OK if there is none. Call this before relying
  * on a snapshot: a process may have been killed between a rename and the
  * sync. */
-RK_CHECKED enum rk_code snapshot_sync_names(const char *dir,
-					    struct rk_error *err);
+[[nodiscard]] enum rk_code snapshot_sync_names(const char *dir,
+					       struct rk_error *err);
 
 /* Find the newest snapshot that is not damaged, and read its header. The
  * payload's checksum is verified only if `verify`. `*skipped` is the number of
  * newer ones that are damaged. RK_ABSENT if there are no snapshots, RK_CORRUPT
  * if all are damaged. Unreadable data (EIO) count as damage. RK_FAILED after
  * other errors: the snapshot may be good, so no older one is used. */
-RK_CHECKED enum rk_code snapshot_newest(const char *dir, bool verify,
-					struct snapshot_header *h,
-					size_t *skipped, struct rk_error *err);
+[[nodiscard]] enum rk_code snapshot_newest(const char *dir, bool verify,
+					   struct snapshot_header *h,
+					   size_t *skipped,
+					   struct rk_error *err);
 
 /* At startup: like snapshot_newest() with `verify`. But if
  * DIR/snapshot/checksums matches a payload, that payload is used without
@@ -120,22 +121,21 @@ RK_CHECKED enum rk_code snapshot_newest(const char *dir, bool verify,
  * removes anything that could repair them. `sums` must be empty, and receives
  * the payload's checksums; the caller closes it. If `*is_new`, save them once
  * the payload is in use. */
-RK_CHECKED enum rk_code snapshot_resume(const char *dir,
-					struct snapshot_header *h,
-					struct sums *sums, bool *is_new,
-					size_t *skipped, struct rk_error *err);
+[[nodiscard]] enum rk_code
+snapshot_resume(const char *dir, struct snapshot_header *h, struct sums *sums,
+		bool *is_new, size_t *skipped, struct rk_error *err);
 
 /* Replace DIR/snapshot/checksums. `sums` describes the fully synced payload of
  * a snapshot that exists or is about to. Without this file, the next startup
  * reads the whole payload. Slow; any thread. */
-RK_CHECKED enum rk_code snapshot_sums_save(const char *dir,
-					   const struct sums *sums,
-					   struct rk_error *err);
+[[nodiscard]] enum rk_code snapshot_sums_save(const char *dir,
+					      const struct sums *sums,
+					      struct rk_error *err);
 /* Read DIR/snapshot/checksums. `sums` must be empty, and stays empty if the
  * file is missing or damaged. */
 void snapshot_sums_load(const char *dir, struct sums *sums);
-RK_CHECKED enum rk_code snapshot_sums_remove(const char *dir,
-					     struct rk_error *err);
+[[nodiscard]] enum rk_code snapshot_sums_remove(const char *dir,
+						struct rk_error *err);
 
 /* Save a copy of the newest snapshot's header in DIR/snapshot/header; errors
  * are ignored. The snapshot must exist. No other file has its members and
@@ -161,9 +161,9 @@ bool snapshot_sum_forgotten(const struct history_files *p, uint32_t *crc);
 void snapshot_amend_all(const char *dir, uint64_t offset, uint32_t before);
 
 /* The headers of all snapshots that are not damaged, newest first. */
-RK_CHECKED enum rk_code snapshot_list(const char *dir,
-				      struct snapshot_header **headers,
-				      size_t *count, struct rk_error *err);
+[[nodiscard]] enum rk_code snapshot_list(const char *dir,
+					 struct snapshot_header **headers,
+					 size_t *count, struct rk_error *err);
 void snapshot_list_free(struct snapshot_header *headers, size_t count);
 
 /* Whether the header of the snapshot `last` is known to be missing, or its
@@ -177,18 +177,19 @@ struct path snapshot_data_path(const char *dir, struct log_end last);
 /* Open the payload, with FILE_READ or FILE_WRITE. RK_ABSENT if there is none,
  * RK_CORRUPT if it is too short. The caller closes `parts`, which must be
  * empty. */
-RK_CHECKED enum rk_code snapshot_open(const char *dir,
-				      const struct snapshot_header *h,
-				      enum file_mode mode,
-				      struct history_files *parts,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code snapshot_open(const char *dir,
+					 const struct snapshot_header *h,
+					 enum file_mode mode,
+					 struct history_files *parts,
+					 struct rk_error *err);
 
 /* Take a snapshot: hard-link `payload_path`, which the caller has synced, as
- * the .data file, and write the header `h`. If the path is NULL, the payload is
+ * the .data file, and write the header `h`. If the path is null, the payload is
  * the history. Slow; may be called on any thread. */
-RK_CHECKED enum rk_code snapshot_take(const char *dir, const char *payload_path,
-				      const struct snapshot_header *h,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code snapshot_take(const char *dir,
+					 const char *payload_path,
+					 const struct snapshot_header *h,
+					 struct rk_error *err);
 
 /* Remove all snapshots except the newest `keep` (at least 1), and all that end
  * before the entry `least` or before the newest one's first entry. The
@@ -196,37 +197,38 @@ RK_CHECKED enum rk_code snapshot_take(const char *dir, const char *payload_path,
  * DIR/history has the rest of their lines. Then the trimmed entries are removed
  * from DIR/history, but only those before the offset `begin`, where the
  * member's history starts. Slow; may be called on any thread. */
-RK_CHECKED enum rk_code snapshot_prune(const char *dir, size_t keep,
-				       rk_index least, uint64_t begin,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code snapshot_prune(const char *dir, size_t keep,
+					  rk_index least, uint64_t begin,
+					  struct rk_error *err);
 
 /* Remove the files of all snapshots before `oldest`. */
-RK_CHECKED enum rk_code snapshot_remove_older(const char *dir,
-					      struct log_end oldest,
-					      struct rk_error *err);
+[[nodiscard]] enum rk_code snapshot_remove_older(const char *dir,
+						 struct log_end oldest,
+						 struct rk_error *err);
 
 /* Only the last step of snapshot_prune(), for a later `begin` or with another
  * `hole`. */
-RK_CHECKED enum rk_code snapshot_free_trimmed(const char *dir, uint64_t begin,
-					      enum history_hole hole,
-					      struct rk_error *err);
+[[nodiscard]] enum rk_code snapshot_free_trimmed(const char *dir,
+						 uint64_t begin,
+						 enum history_hole hole,
+						 struct rk_error *err);
 
 /* Make the payload of `h` the history, and open its files; if `h` has index 0,
  * the history is empty. `h` must be the newest snapshot that is not damaged.
  * `*where` is their path, for messages. The caller closes `parts`, even after a
  * failure. Slow; any thread. */
-RK_CHECKED enum rk_code snapshot_to_history(const char *dir,
-					    const struct snapshot_header *h,
-					    struct history_files *parts,
-					    struct path *where,
-					    struct rk_error *err);
+[[nodiscard]] enum rk_code snapshot_to_history(const char *dir,
+					       const struct snapshot_header *h,
+					       struct history_files *parts,
+					       struct path *where,
+					       struct rk_error *err);
 
 /* For sending a snapshot: header, payload and trailer as one range of bytes. */
 struct snapshot_source;
-RK_CHECKED enum rk_code snapshot_source_open(const char *dir,
-					     struct log_end last,
-					     struct snapshot_source **source,
-					     struct rk_error *err);
+[[nodiscard]] enum rk_code snapshot_source_open(const char *dir,
+						struct log_end last,
+						struct snapshot_source **source,
+						struct rk_error *err);
 /* Make a source of the header `h`, which has no payload and is in no file.
  * Takes `h`. */
 struct snapshot_source *snapshot_source_take(struct snapshot_header *h);
@@ -245,16 +247,16 @@ uint64_t snapshot_source_history_offset(const struct snapshot_source *source,
  */
 void snapshot_source_add_state(struct snapshot_source *source, int fd,
 			       uint64_t bytes, uint32_t crc);
-RK_CHECKED enum rk_code snapshot_source_read(struct snapshot_source *source,
-					     uint64_t offset, size_t max,
-					     struct bytes *out,
-					     struct rk_error *err);
+[[nodiscard]] enum rk_code snapshot_source_read(struct snapshot_source *source,
+						uint64_t offset, size_t max,
+						struct bytes *out,
+						struct rk_error *err);
 
 /* This member's history, with the length and checksum of the prefix that is
  * known to be valid. The sink takes ownership of `parts`, which also has the
  * remaining bytes. */
 struct snapshot_history {
-	const char *path; /* NULL: the files are in DIR/history. */
+	const char *path; /* Null: the files are in DIR/history. */
 	struct history_files parts;
 	uint64_t bytes;
 	uint32_t crc32c;
@@ -269,7 +271,7 @@ struct snapshot_history {
  * line, the bytes in the file count as well. The sender may resend bytes that
  * the sink already has.
  *
- * If there is no such file and `history` is not NULL, the sink resumes at the
+ * If there is no such file and `history` is not null, the sink resumes at the
  * end of this member's history, in the history file itself. Nothing else may
  * write to that file while the sink is open. If the sink is freed before it is
  * finished, the history is restored to its previous size.
@@ -289,7 +291,7 @@ struct snapshot_history {
  * After RK_CORRUPT the sink has 0 bytes again. Use a sink on one thread at a
  * time; check and finish are slow. */
 struct snapshot_sink;
-RK_CHECKED enum rk_code
+[[nodiscard]] enum rk_code
 snapshot_sink_open(const char *dir, struct log_end last, uint64_t total_bytes,
 		   uint32_t total_crc32c, struct snapshot_history *history,
 		   struct snapshot_sink **sink, struct rk_error *err);
@@ -297,23 +299,25 @@ void snapshot_sink_free(struct snapshot_sink *sink); /* Keeps the .part file. */
 /* How many bytes of the snapshot the sink has. */
 uint64_t snapshot_sink_offset(const struct snapshot_sink *sink);
 bool snapshot_sink_is_history(const struct snapshot_sink *sink);
-/* NULL until the header has arrived. */
+/* Null until the header has arrived. */
 const struct snapshot_header *
 snapshot_sink_header(const struct snapshot_sink *sink);
 /* The payload so far, and its end. Valid even before the header has arrived. */
 const struct history_files *
 snapshot_sink_parts(const struct snapshot_sink *sink);
 uint64_t snapshot_sink_end(const struct snapshot_sink *sink);
-RK_CHECKED enum rk_code snapshot_sink_write(struct snapshot_sink *sink,
-					    uint64_t offset, struct slice data,
-					    struct rk_error *err);
-RK_CHECKED enum rk_code snapshot_sink_check(struct snapshot_sink *sink,
-					    bool *done, struct rk_error *err);
-RK_CHECKED enum rk_code snapshot_sink_finish(struct snapshot_sink *sink,
-					     struct snapshot_header *h,
-					     struct rk_error *err);
+[[nodiscard]] enum rk_code snapshot_sink_write(struct snapshot_sink *sink,
+					       uint64_t offset,
+					       struct slice data,
+					       struct rk_error *err);
+[[nodiscard]] enum rk_code snapshot_sink_check(struct snapshot_sink *sink,
+					       bool *done,
+					       struct rk_error *err);
+[[nodiscard]] enum rk_code snapshot_sink_finish(struct snapshot_sink *sink,
+						struct snapshot_header *h,
+						struct rk_error *err);
 /* Remove payload.part, if it exists. No sink may be open. */
-RK_CHECKED enum rk_code snapshot_sink_remove(const char *dir,
-					     struct rk_error *err);
+[[nodiscard]] enum rk_code snapshot_sink_remove(const char *dir,
+						struct rk_error *err);
 
 #endif /* DISK_STORE_SNAPSHOT_H */

@@ -49,7 +49,7 @@ enum rk_code
 snapshot_header_load(const char *path, struct snapshot_header *h,
 		     struct rk_error *err)
 {
-	struct bytes line = {0};
+	struct bytes line = {};
 	enum rk_code rc;
 
 	rc = file_read_whole(path, LIMIT_SNAPSHOT_HEAD_BYTES, &line, err);
@@ -64,7 +64,7 @@ enum rk_code
 snapshot_header_save(const char *dir, const char *name,
 		     const struct snapshot_header *h, struct rk_error *err)
 {
-	struct bytes line = {0};
+	struct bytes line = {};
 	enum rk_code rc;
 
 	snapshot_header_encode(h, &line);
@@ -222,7 +222,7 @@ snapshot_source_take(struct snapshot_header *h)
 	struct snapshot_source *s = mem_alloc(1, sizeof *s);
 
 	s->header = *h;
-	*h = (struct snapshot_header){0};
+	*h = (struct snapshot_header){};
 	snapshot_header_encode(&s->header, &s->head);
 	s->crc32c = snapshot_trailer(&s->head, &s->header, &s->trailer);
 	return s;
@@ -243,7 +243,7 @@ snapshot_source_add_state(struct snapshot_source *s, int fd, uint64_t bytes,
 void
 snapshot_source_free(struct snapshot_source *source)
 {
-	if (source == NULL)
+	if (source == nullptr)
 		return;
 	parts_close(&source->parts);
 	parts_close(&source->state);
@@ -317,7 +317,7 @@ copy_payload(struct snapshot_source *s, uint64_t offset, size_t len,
 				  index);
 	/* Lines never contain NUL. Fail here, rather than in the receiver's
 	 * final check. */
-	if (memchr(data, '\0', len) != NULL)
+	if (memchr(data, '\0', len) != nullptr)
 		return error_set(
 			err, RK_CORRUPT,
 			"the payload of snapshot %" PRIu64

@@ -61,7 +61,7 @@ snapshot_header_close(struct snapshot_header *h)
 	bytes_close(&h->addresses);
 	bytes_close(&h->sessions);
 	bytes_close(&h->erased);
-	*h = (struct snapshot_header){0};
+	*h = (struct snapshot_header){};
 }
 
 bool
@@ -280,7 +280,7 @@ get_checksum(const json_t *root, uint32_t *crc, struct rk_error *err)
 	text += strlen(CHECKSUM_KIND);
 	if (strspn(text, "0123456789abcdef") != 8 || text[8] != '\0')
 		return malformed(err, "not a checksum");
-	*crc = (uint32_t)strtoul(text, NULL, 16);
+	*crc = (uint32_t)strtoul(text, nullptr, 16);
 	return RK_OK;
 }
 
@@ -323,7 +323,7 @@ get_begin(const json_t *root, struct snapshot_header *h, struct rk_error *err)
 	json_t *begin;
 	uint64_t crc;
 
-	if (json_object_get(root, "begin") == NULL)
+	if (json_object_get(root, "begin") == nullptr)
 		return RK_OK;
 	if (json_get_object(root, "begin", &begin, err) ||
 	    json_get_u64(begin, "index", LIMIT_NUMBER, &b->index, err) ||
@@ -358,11 +358,11 @@ snapshot_header_erased(const struct snapshot_header *h,
 static enum rk_code
 get_erased(const json_t *root, struct snapshot_header *h, struct rk_error *err)
 {
-	struct erased_list list = {.count = 0};
+	struct erased_list list = {};
 	enum rk_code rc;
 	json_t *array;
 
-	if (json_object_get(root, "erased") == NULL)
+	if (json_object_get(root, "erased") == nullptr)
 		return RK_OK;
 	rc = json_get_array(root, "erased", &array, err);
 	if (!rc)
@@ -445,13 +445,13 @@ static enum rk_code
 decode_body(struct slice body, struct snapshot_header *h, struct rk_error *err)
 {
 	struct slice rest = body;
-	struct bytes fixed = {0};
-	json_t *root = NULL;
+	struct bytes fixed = {};
+	json_t *root = nullptr;
 	enum rk_code rc;
 
 	rest.data = memmem(body.data, body.len, ADDRESSES_KEY,
 			   strlen(ADDRESSES_KEY));
-	if (rest.data == NULL)
+	if (rest.data == nullptr)
 		return malformed(err, "no addresses");
 	rest.len = body.len - (size_t)(rest.data - body.data);
 	bytes_append(&fixed, body.data, body.len - rest.len);
@@ -469,9 +469,9 @@ enum rk_code
 snapshot_header_decode(struct slice line, struct snapshot_header *h,
 		       struct rk_error *err)
 {
-	struct slice body = {0};
+	struct slice body = {};
 
-	*h = (struct snapshot_header){0};
+	*h = (struct snapshot_header){};
 	if (line.len > LIMIT_SNAPSHOT_HEAD_BYTES)
 		return malformed(err, "too long");
 	if (check_line(line, &body, err) == RK_OK &&

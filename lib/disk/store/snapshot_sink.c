@@ -113,7 +113,7 @@ find_part(const char *dir, struct path *part, uint64_t *offset,
 {
 	struct path snapshots = snapshot_dir_path(dir);
 	const char *suffix;
-	char **names = NULL;
+	char **names = nullptr;
 	size_t count = 0;
 	size_t i;
 	enum rk_code rc;
@@ -121,7 +121,7 @@ find_part(const char *dir, struct path *part, uint64_t *offset,
 	rc = file_list(snapshots.text, &names, &count, err);
 	for (i = 0; i < count && !rc; i++) {
 		suffix = strrchr(names[i], '.');
-		if (suffix == NULL || strcmp(suffix, PART_SUFFIX) != 0)
+		if (suffix == nullptr || strcmp(suffix, PART_SUFFIX) != 0)
 			continue;
 		if (part->text[0] == '\0' && parse_part(names[i], offset))
 			*part = path_join(snapshots.text, names[i]);
@@ -170,7 +170,7 @@ static enum rk_code
 open_history(struct snapshot_sink *s, struct snapshot_history *history,
 	     struct rk_error *err)
 {
-	if (history->path != NULL) {
+	if (history->path != nullptr) {
 		s->path =
 			path_join(snapshot_dir_path(s->dir).text, HISTORY_NAME);
 		if (file_link(history->path, s->path.text, err))
@@ -179,8 +179,8 @@ open_history(struct snapshot_sink *s, struct snapshot_history *history,
 	s->parts = history->parts;
 	s->sums = history->sums;
 	s->sums.time_count = 0; /* The last block's times will change. */
-	history->parts = (struct history_files){.count = 0};
-	history->sums = (struct sums){.bytes = 0};
+	history->parts = (struct history_files){};
+	history->sums = (struct sums){};
 	if (find_end(s, err))
 		return err->code;
 	s->in_history = true;
@@ -200,7 +200,7 @@ open_part(struct snapshot_sink *s, struct snapshot_history *history,
 
 	if (find_part(s->dir, &s->path, &offset, err))
 		return err->code;
-	if (!has_part(s) && history != NULL)
+	if (!has_part(s) && history != nullptr)
 		return open_history(s, history, err);
 	if (!has_part(s))
 		s->path = part_path(s->dir, 0);
@@ -245,7 +245,7 @@ roll_back_history(const struct snapshot_sink *s)
 void
 snapshot_sink_free(struct snapshot_sink *sink)
 {
-	if (sink == NULL)
+	if (sink == nullptr)
 		return;
 	if (sink->in_history)
 		roll_back_history(sink);
@@ -282,7 +282,7 @@ snapshot_sink_is_history(const struct snapshot_sink *sink)
 const struct snapshot_header *
 snapshot_sink_header(const struct snapshot_sink *sink)
 {
-	return sink->has_header ? &sink->header : NULL;
+	return sink->has_header ? &sink->header : nullptr;
 }
 
 const struct history_files *
@@ -411,12 +411,12 @@ write_head(struct snapshot_sink *s, struct slice data, struct rk_error *err)
 {
 	const uint8_t *newline = memchr(data.data, '\n', data.len);
 
-	if (newline != NULL)
+	if (newline != nullptr)
 		data.len = (size_t)(newline + 1 - data.data);
 	if (s->head.len + data.len > LIMIT_SNAPSHOT_HEAD_BYTES)
 		return unusable(s, err, "no header");
 	bytes_append(&s->head, data.data, data.len);
-	return newline != NULL ? accept_header(s, err) : RK_OK;
+	return newline != nullptr ? accept_header(s, err) : RK_OK;
 }
 
 static enum rk_code
@@ -500,7 +500,7 @@ static enum rk_code
 compare(const struct snapshot_sink *s, struct rk_error *err)
 {
 	const struct snapshot_header *h = &s->header;
-	struct bytes want = {0};
+	struct bytes want = {};
 	uint32_t crc = snapshot_trailer(&s->head, h, &want);
 	bool has_trailer = s->trailer.len == want.len &&
 			   memcmp(s->trailer.data, want.data, want.len) == 0;
@@ -604,6 +604,6 @@ snapshot_sink_finish(struct snapshot_sink *sink, struct snapshot_header *h,
 	if (rc)
 		return rc;
 	*h = sink->header;
-	sink->header = (struct snapshot_header){0};
+	sink->header = (struct snapshot_header){};
 	return RK_OK;
 }

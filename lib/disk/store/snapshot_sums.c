@@ -52,7 +52,7 @@ enum rk_code
 snapshot_sums_save(const char *dir, const struct sums *sums,
 		   struct rk_error *err)
 {
-	struct bytes text = {0};
+	struct bytes text = {};
 	enum rk_code rc;
 	size_t i;
 
@@ -137,7 +137,7 @@ void
 snapshot_sums_load(const char *dir, struct sums *sums)
 {
 	struct path path = path_join(snapshot_dir_path(dir).text, NAME);
-	struct bytes text = {0};
+	struct bytes text = {};
 	struct rk_error ignored;
 
 	if (file_read_whole(path.text, FILE_BYTES_MAX, &text, &ignored) ||

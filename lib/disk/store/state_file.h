@@ -34,22 +34,22 @@ struct state_head {
 
 /* Create a temporary file. Write the state to `*fd`, at its current
  * position. */
-RK_CHECKED enum rk_code state_file_begin(const char *dir, int *fd,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code state_file_begin(const char *dir, int *fd,
+					    struct rk_error *err);
 /* The state is complete: rename the file into place. Fills in `bytes` and
  * `crc32c`. Closes `fd`, even after an error. */
-RK_CHECKED enum rk_code state_file_finish(const char *dir, int fd,
-					  struct state_head *head,
-					  struct rk_error *err);
+[[nodiscard]] enum rk_code state_file_finish(const char *dir, int fd,
+					     struct state_head *head,
+					     struct rk_error *err);
 /* Close and remove the temporary file. Do not call this after
  * state_file_finish(). */
 void state_file_drop(const char *dir, int fd);
 
 /* Open and verify the file, and position `*fd` at the start of the state.
  * RK_ABSENT if there is no file, RK_CORRUPT if it is damaged. */
-RK_CHECKED enum rk_code state_file_open(const char *dir,
-					struct state_head *head, int *fd,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code state_file_open(const char *dir,
+					   struct state_head *head, int *fd,
+					   struct rk_error *err);
 
 /* The whole file, including its header, for a backup or a restore. */
 struct state_copy {
@@ -61,39 +61,40 @@ struct state_copy {
 
 /* Open and verify DIR/state, or DIR/state.old, with the errors of
  * state_file_open(). The caller closes c->fd. */
-RK_CHECKED enum rk_code state_copy_open(const char *dir, bool is_old,
-					struct state_copy *c,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code state_copy_open(const char *dir, bool is_old,
+					   struct state_copy *c,
+					   struct rk_error *err);
 /* Whether a machine can start from `c` if there are only the entries `first` to
  * `last`. RK_REJECTED: it is too old. RK_ABSENT: it is too new. */
-RK_CHECKED enum rk_code state_copy_check(const struct state_copy *c,
-					 rk_index first, rk_index last,
-					 struct rk_error *err);
-
-/* Open the whole file, including its header, to send it to another member. */
-RK_CHECKED enum rk_code state_file_send(const char *dir, int *fd,
-					uint64_t *bytes, struct rk_error *err);
-/* Create a temporary file for a state that another member sends. */
-RK_CHECKED enum rk_code state_file_receive(const char *dir, int *fd,
-					   struct rk_error *err);
-/* Verify the state in `fd`, as state_file_open() does; `path` is for the
- * message. */
-RK_CHECKED enum rk_code state_file_check(int fd, const char *path,
-					 struct state_head *head,
-					 struct rk_error *err);
-/* Rename the file of state_file_receive() into place, and close `fd`. */
-RK_CHECKED enum rk_code state_file_received(const char *dir, int fd,
+[[nodiscard]] enum rk_code state_copy_check(const struct state_copy *c,
+					    rk_index first, rk_index last,
 					    struct rk_error *err);
 
+/* Open the whole file, including its header, to send it to another member. */
+[[nodiscard]] enum rk_code state_file_send(const char *dir, int *fd,
+					   uint64_t *bytes,
+					   struct rk_error *err);
+/* Create a temporary file for a state that another member sends. */
+[[nodiscard]] enum rk_code state_file_receive(const char *dir, int *fd,
+					      struct rk_error *err);
+/* Verify the state in `fd`, as state_file_open() does; `path` is for the
+ * message. */
+[[nodiscard]] enum rk_code state_file_check(int fd, const char *path,
+					    struct state_head *head,
+					    struct rk_error *err);
+/* Rename the file of state_file_receive() into place, and close `fd`. */
+[[nodiscard]] enum rk_code state_file_received(const char *dir, int fd,
+					       struct rk_error *err);
+
 /* Remove the saved state. RK_OK also if there is no file. */
-RK_CHECKED enum rk_code state_file_remove(const char *dir,
-					  struct rk_error *err);
+[[nodiscard]] enum rk_code state_file_remove(const char *dir,
+					     struct rk_error *err);
 
 /* Rename a suspect state, if any, to DIR/state.old; and restore it if there is
  * no better one. The latter returns RK_ABSENT if there is no such file. */
-RK_CHECKED enum rk_code state_file_quarantine(const char *dir,
+[[nodiscard]] enum rk_code state_file_quarantine(const char *dir,
+						 struct rk_error *err);
+[[nodiscard]] enum rk_code state_file_restore(const char *dir,
 					      struct rk_error *err);
-RK_CHECKED enum rk_code state_file_restore(const char *dir,
-					   struct rk_error *err);
 
 #endif /* DISK_STORE_STATE_FILE_H */

@@ -28,7 +28,7 @@ twin_write(const char *dir, const char *name, struct slice text,
 	   struct rk_error *err)
 {
 	struct path copy = path_printf(COPY, name);
-	struct bytes summed = {.data = NULL};
+	struct bytes summed = {};
 	char sum[SUM_BYTES + 1];
 	enum rk_code rc;
 
@@ -69,12 +69,12 @@ enum rk_code
 twin_read(const char *dir, const char *name, json_t **root,
 	  struct rk_error *err)
 {
-	struct bytes text = {.data = NULL}, copy = {.data = NULL};
+	struct bytes text = {}, copy = {};
 	struct path path = path_join(dir, name);
 	enum rk_code rc =
 		file_read_whole(path.text, LIMIT_JSON_BYTES, &text, err);
 
-	*root = NULL;
+	*root = nullptr;
 	if (!rc && json_read((struct slice){text.data, text.len},
 			     LIMIT_JSON_BYTES, root, err)) {
 		error_wrap(err, "%s", path.text);
@@ -85,7 +85,7 @@ twin_read(const char *dir, const char *name, json_t **root,
 	if ((!rc || rc == RK_CORRUPT) && read_copy(path.text, &copy) &&
 	    (rc == RK_CORRUPT || copy.len == text.len)) {
 		json_decref(*root);
-		*root = NULL;
+		*root = nullptr;
 		rc = json_read((struct slice){copy.data, copy.len},
 			       LIMIT_JSON_BYTES, root, err);
 	}

@@ -10,16 +10,16 @@
 
 /* Like file_replace(). If there is no space for both files, the copy is
  * omitted. */
-RK_CHECKED enum rk_code twin_write(const char *dir, const char *name,
-				   struct slice text, struct rk_error *err);
+[[nodiscard]] enum rk_code twin_write(const char *dir, const char *name,
+				      struct slice text, struct rk_error *err);
 
 /* Read the file, or its copy if the file is damaged. RK_ABSENT: there is no
  * such file; RK_CORRUPT: both are damaged. The caller frees `*root`. */
-RK_CHECKED enum rk_code twin_read(const char *dir, const char *name,
-				  json_t **root, struct rk_error *err);
+[[nodiscard]] enum rk_code twin_read(const char *dir, const char *name,
+				     json_t **root, struct rk_error *err);
 
 /* Remove both files, without a sync. Missing files are not an error. */
-RK_CHECKED enum rk_code twin_remove(const char *dir, const char *name,
-				    struct rk_error *err);
+[[nodiscard]] enum rk_code twin_remove(const char *dir, const char *name,
+				       struct rk_error *err);
 
 #endif /* DISK_STORE_TWIN_H */

@@ -12,7 +12,7 @@ struct proposal *append_for_request(struct node *n, struct inbound_request *r);
 
 /* Write all runs, of which there must be at least one, in the format that
  * `accept` asks for: JSON, lines of JSON, or else one index on each line.
- * `accept` may be NULL. Returns the content type. */
+ * `accept` may be null. Returns the content type. */
 const char *append_reply_write(const struct append_reply *r, const char *accept,
 			       struct bytes *out);
 

@@ -14,7 +14,7 @@ struct key_request {
 	struct waiter held;
 	struct write_options terms;
 	struct key_lock lock;
-	struct proposal *w; /* NULL: renew the lease of terms.key. */
+	struct proposal *w; /* Null: renew the lease of terms.key. */
 	uint64_t came_ms;
 	rk_index came_after; /* The end of the log then. */
 	bool is_unread;

@@ -76,7 +76,7 @@ split_at(struct splitter *c, struct slice text, char end)
 
 	while (p < stop) {
 		next = memchr(p, end, (size_t)(stop - p));
-		if (next == NULL)
+		if (next == nullptr)
 			next = stop;
 		if (!add_entry(c, p, (size_t)(next - p)))
 			return false;
@@ -93,8 +93,8 @@ is_of_library(const struct inbound_request *r)
 {
 	const char *accept = inbound_header(r, "Accept");
 
-	return inbound_header(r, "Raft-Wait-Ms") != NULL && accept != NULL &&
-	       strcmp(accept, "application/json") == 0;
+	return inbound_header(r, "Raft-Wait-Ms") != nullptr &&
+	       accept != nullptr && strcmp(accept, "application/json") == 0;
 }
 
 /* Add the decoded entries, which point into `j`. */
@@ -102,7 +102,7 @@ static bool
 add_json_entries(struct splitter *c, const struct json_lines *j)
 {
 	const struct json_find stray =
-		j->option.field != NULL || is_of_library(c->request)
+		j->option.field != nullptr || is_of_library(c->request)
 			? j->option
 			: j->of_dump;
 	struct body_keys *k = &c->body->keys;
@@ -118,7 +118,7 @@ add_json_entries(struct splitter *c, const struct json_lines *j)
 		if (e->key_len > 0)
 			k->each[i] = (struct slice){j->keys.data + key_at,
 						    e->key_len};
-		if (e->deletes && k->deletes == NULL)
+		if (e->deletes && k->deletes == nullptr)
 			k->deletes = mem_alloc(j->count, sizeof *k->deletes);
 		if (e->deletes)
 			k->deletes[i] = true;
@@ -126,7 +126,7 @@ add_json_entries(struct splitter *c, const struct json_lines *j)
 		key_at += e->key_len;
 	}
 	c->is_other = c->may_be_other && (j->error.code || j->count == 0);
-	if (!j->error.code && stray.field != NULL) {
+	if (!j->error.code && stray.field != nullptr) {
 		reply_refuse_entry(c->node, c->request, PROBLEM_BAD_REQUEST,
 				   stray.field->hint, REPLY_LINE, stray.number,
 				   "field \"%s\" has no effect here",
@@ -156,7 +156,7 @@ split_json(struct splitter *c, struct slice text)
 				       c->node->settings.max_entry_bytes};
 	bool ok;
 
-	if (large != NULL)
+	if (large != nullptr)
 		return add_json_entries(c, large);
 	json_lines_read(&j, text.len);
 	ok = add_json_entries(c, &j);
@@ -178,8 +178,8 @@ split_key(const char *key, char session[LIMIT_SESSION_ID + 1], uint64_t *seq)
 		end--;
 	}
 	slash = memrchr(key, '/', (size_t)(end - key));
-	len = slash != NULL ? (size_t)(slash - key) : 0;
-	if (slash == NULL || !line_session_is_valid(key, len) ||
+	len = slash != nullptr ? (size_t)(slash - key) : 0;
+	if (slash == nullptr || !line_session_is_valid(key, len) ||
 	    !bytes_parse_u64(slash + 1, (size_t)(end - slash - 1), LIMIT_NUMBER,
 			     seq) ||
 	    *seq == 0 || *seq + LIMIT_REQUEST_ENTRIES > LIMIT_NUMBER)
@@ -208,7 +208,7 @@ parse_key(struct node *n, struct inbound_request *r, struct append_body *b)
 {
 	const char *key = inbound_header(r, "Idempotency-Key");
 
-	if (key == NULL)
+	if (key == nullptr)
 		return true;
 	if (!split_key(key, b->session, &b->seq)) {
 		reply_problem(
@@ -219,7 +219,7 @@ parse_key(struct node *n, struct inbound_request *r, struct append_body *b)
 		return false;
 	}
 	if (later_is_session(b->session, strlen(b->session))) {
-		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, nullptr,
 			      "sessions that begin with " LATER_SESSION
 			      " are reserved for delayed entries");
 		return false;
@@ -234,7 +234,7 @@ check_encoding(struct splitter *c)
 {
 	const char *encoding = inbound_header(c->request, "Content-Encoding");
 
-	if (encoding == NULL || strcasecmp(encoding, "identity") == 0)
+	if (encoding == nullptr || strcasecmp(encoding, "identity") == 0)
 		return true;
 	inbound_add_header(c->request, "Accept-Encoding", "identity");
 	reply_problem(c->node, c->request, PROBLEM_ENCODING,
@@ -252,7 +252,7 @@ split_body(struct splitter *c)
 	struct slice text = inbound_body(c->request);
 	bool is_json = field_is_json_lines(type);
 
-	if ((split != NULL || is_json) && !check_encoding(c))
+	if ((split != nullptr || is_json) && !check_encoding(c))
 		return false;
 	if (is_json) {
 		c->may_be_other =
@@ -263,13 +263,13 @@ split_body(struct splitter *c)
 			return false;
 		c->body->count = c->body->decoded.len = 0;
 	}
-	if (split == NULL)
+	if (split == nullptr)
 		return add_entry(c, text.data, text.len);
 	if (strcmp(split, "lines") == 0)
 		return split_at(c, text, '\n');
 	if (strcmp(split, "null") == 0)
 		return split_at(c, text, '\0');
-	reply_problem(c->node, c->request, PROBLEM_BAD_REQUEST, NULL,
+	reply_problem(c->node, c->request, PROBLEM_BAD_REQUEST, nullptr,
 		      "split=%.20s: lines or null", split);
 	return false;
 }
@@ -280,7 +280,7 @@ append_body_check_lines(struct node *n, struct inbound_request *r,
 {
 	size_t i;
 
-	for (i = 0; n->feed != NULL && i < b->count; i++) {
+	for (i = 0; n->feed != nullptr && i < b->count; i++) {
 		if (append_body_key(b, i).len > 0 ||
 		    !feed_refuses(n, b->entries[i]))
 			continue;
@@ -308,10 +308,10 @@ append_body_parse(struct node *n, struct inbound_request *r,
 		return false;
 	authors_find(n, r, b->by);
 	if (b->count == 0)
-		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, nullptr,
 			      "no entries in the request");
 	else if (!authors_find_each(n, r, b->count, &b->each_by))
-		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, nullptr,
 			      AUTHORS_HEADER ": not one name for each entry");
 	else
 		return reply_charge(n, r, b->count * ENTRY_BYTES);
@@ -350,7 +350,7 @@ check_delayed_keys(struct node *n, struct inbound_request *r,
 		if (append_body_key(b, i).len <= LIMIT_LATER_KEY_BYTES)
 			continue;
 		reply_refuse_entry(
-			n, r, PROBLEM_BAD_REQUEST, NULL, REPLY_ENTRY, i + 1,
+			n, r, PROBLEM_BAD_REQUEST, nullptr, REPLY_ENTRY, i + 1,
 			"the key of a delayed entry has at most %d bytes",
 			LIMIT_LATER_KEY_BYTES);
 		return false;
@@ -370,14 +370,14 @@ append_body_read_delay(struct node *n, struct inbound_request *r,
 	k->is_delayed = strcmp(inbound_path(r), "/v1/later") == 0;
 	if (!k->is_delayed)
 		return true;
-	if ((at == NULL) == (in == NULL))
+	if ((at == nullptr) == (in == nullptr))
 		rc = error_set(&err, RK_USAGE,
 			       "give either at=TIME or in=DURATION");
-	else if (k->deletes != NULL)
+	else if (k->deletes != nullptr)
 		rc = error_set(&err, RK_USAGE, "a deletion cannot be delayed");
 	else if (!check_delayed_keys(n, r, b))
 		return false;
-	else if (at != NULL)
+	else if (at != nullptr)
 		rc = read_at(at, &k->at_ms, &err);
 	else
 		rc = read_in(in, &k->in_ms, &err);
@@ -416,7 +416,7 @@ append_tags_read(const struct inbound_request *r, const char *name,
 {
 	const char *text = inbound_header(r, name);
 
-	if (text == NULL || read_index(text, &tags->index))
+	if (text == nullptr || read_index(text, &tags->index))
 		return RK_OK;
 	if (!field_is_tag_list(text))
 		return error_set(
@@ -433,7 +433,7 @@ append_tags_have(const struct key_tags *tags, rk_index index,
 {
 	char tag[24];
 
-	if (tags->list == NULL)
+	if (tags->list == nullptr)
 		return tags->index == KEY_EXISTS ? index != 0
 						 : index == tags->index;
 	snprintf(tag, sizeof tag, "\"%" PRIu64 "\"", index);

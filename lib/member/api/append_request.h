@@ -47,7 +47,7 @@ bool append_body_read_delay(struct node *n, struct inbound_request *r,
 /* The entries that If-Match or If-None-Match names. */
 struct key_tags {
 	rk_index index; /* 0: no entry; or KEY_EXISTS. */
-	char *list;     /* Entity tags in place of `index`, or NULL. Owned. */
+	char *list;     /* Entity tags in place of `index`, or null. Owned. */
 };
 
 /* The newest entry of `key` is among `wanted`. */
@@ -72,12 +72,12 @@ struct write_options {
 };
 
 /* Read the parameters if, ttl and reserved, and the headers If-Match and
- * If-None-Match, which are about `key`; "" or NULL: there is none. RK_USAGE if
+ * If-None-Match, which are about `key`; "" or null: there is none. RK_USAGE if
  * one is not valid. Close `t` in either case. */
-RK_CHECKED enum rk_code write_options_read(const struct inbound_request *r,
-					   const char *key,
-					   struct write_options *t,
-					   struct rk_error *err);
+[[nodiscard]] enum rk_code write_options_read(const struct inbound_request *r,
+					      const char *key,
+					      struct write_options *t,
+					      struct rk_error *err);
 void write_options_close(struct write_options *t);
 
 /* Add a condition. */
@@ -86,10 +86,10 @@ void write_options_add(struct write_options *t, const char *key,
 
 /* Read the header `name` into `tags`, which is unchanged if the request has no
  * such header. The caller frees `tags->list`. RK_USAGE: it is malformed. */
-RK_CHECKED enum rk_code append_tags_read(const struct inbound_request *r,
-					 const char *name,
-					 struct key_tags *tags,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code append_tags_read(const struct inbound_request *r,
+					    const char *name,
+					    struct key_tags *tags,
+					    struct rk_error *err);
 
 /* Whether `tags` names the entry `index`; 0 stands for no entry. */
 bool append_tags_have(const struct key_tags *tags, rk_index index,
@@ -97,8 +97,8 @@ bool append_tags_have(const struct key_tags *tags, rk_index index,
 
 /* Whether the request may write this key, or delete it. If not, `err` says why.
  */
-RK_CHECKED enum rk_code write_options_allow(const struct write_options *t,
-					    struct slice key, bool deletes,
-					    struct rk_error *err);
+[[nodiscard]] enum rk_code write_options_allow(const struct write_options *t,
+					       struct slice key, bool deletes,
+					       struct rk_error *err);
 
 #endif /* MEMBER_API_APPEND_REQUEST_H */

@@ -17,7 +17,7 @@ write_options_close(struct write_options *t)
 	for (i = 0; i < t->count; i++)
 		mem_free(t->conditions[i].wanted.list);
 	mem_free(t->conditions);
-	*t = (struct write_options){.count = 0};
+	*t = (struct write_options){};
 }
 
 void
@@ -38,7 +38,7 @@ read_condition(struct write_options *t, const char *text, size_t len,
 	       struct rk_error *err)
 {
 	const char *equals = memrchr(text, '=', len);
-	const char *number = equals != NULL ? equals + 1 : text;
+	const char *number = equals != nullptr ? equals + 1 : text;
 	char key[LIMIT_KEY_BYTES + 1];
 	rk_index index;
 
@@ -47,11 +47,11 @@ read_condition(struct write_options *t, const char *text, size_t len,
 		return error_set(err, RK_USAGE,
 				 "if=%.*s: not KEY=INDEX, or an index",
 				 (int)(len < 60 ? len : 60), text);
-	if (equals == NULL && t->key[0] == '\0')
+	if (equals == nullptr && t->key[0] == '\0')
 		return error_set(err, RK_USAGE,
 				 "if=%.*s: of which key? Say KEY=INDEX",
 				 (int)len, text);
-	if (equals == NULL) {
+	if (equals == nullptr) {
 		write_options_add(t, t->key, index);
 		return RK_OK;
 	}
@@ -68,7 +68,7 @@ static enum rk_code
 read_conditions(struct write_options *t, const struct inbound_request *r,
 		struct rk_error *err)
 {
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	enum rk_code rc = RK_OK;
 	const char *text;
 	size_t at, len;
@@ -92,16 +92,16 @@ read_headers(struct write_options *t, const struct inbound_request *r,
 	const char *match = inbound_header(r, "If-Match");
 	const char *none = inbound_header(r, "If-None-Match");
 
-	if ((match != NULL || none != NULL) && t->key[0] == '\0')
+	if ((match != nullptr || none != nullptr) && t->key[0] == '\0')
 		return error_set(err, RK_USAGE,
 				 "If-Match and If-None-Match are for one key");
-	if (match != NULL) {
+	if (match != nullptr) {
 		write_options_add(t, t->key, 0);
 		if (append_tags_read(r, "If-Match",
 				     &t->conditions[t->count - 1].wanted, err))
 			return err->code;
 	}
-	if (none == NULL)
+	if (none == nullptr)
 		return RK_OK;
 	write_options_add(t, t->key, 0);
 	if (strcmp(none, "*") == 0)
@@ -114,7 +114,7 @@ read_headers(struct write_options *t, const struct inbound_request *r,
 static enum rk_code
 read_ttl(struct write_options *t, const char *text, struct rk_error *err)
 {
-	if (text == NULL)
+	if (text == nullptr)
 		return RK_OK;
 	if (rk_quantity_read(RK_DURATION, text, &t->ttl_ms, err))
 		return error_wrap(err, "ttl");
@@ -127,7 +127,7 @@ read_ttl(struct write_options *t, const char *text, struct rk_error *err)
 static enum rk_code
 read_key(struct write_options *t, const char *key, struct rk_error *err)
 {
-	size_t len = key != NULL ? strlen(key) : 0;
+	size_t len = key != nullptr ? strlen(key) : 0;
 
 	if (len == 0)
 		return RK_OK;

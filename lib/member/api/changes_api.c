@@ -21,7 +21,7 @@ static const char *const kind_name[] = {
 	[MEMBER_JOINING] = "joining",
 	[MEMBER_VOTER] = "voter",
 };
-_Static_assert(LEN(kind_name) == MEMBER_VOTER + 1, "name every kind");
+static_assert(LEN(kind_name) == MEMBER_VOTER + 1, "name every kind");
 
 /* ---- new addresses ---- */
 
@@ -58,7 +58,7 @@ wanted_url(const struct change_spec *w, rk_id id)
 {
 	if (w->type == CHANGE_SET)
 		return addresses_find(&w->members, id);
-	return w->id == id && w->url[0] != '\0' ? w->url : NULL;
+	return w->id == id && w->url[0] != '\0' ? w->url : nullptr;
 }
 
 /* The next member after v->member that is up, and is to get another address.
@@ -78,7 +78,7 @@ find_next(struct probe *v)
 		const struct member_address *a = &now->members[i];
 
 		url = wanted_url(w, a->id);
-		if (a->id <= v->member.id || url == NULL ||
+		if (a->id <= v->member.id || url == nullptr ||
 		    strcmp(url, a->url) == 0)
 			continue;
 		/* A member that asks for itself is up; or it is another one,
@@ -109,7 +109,7 @@ is_from(const struct probe *v, const struct outbound_reply *reply,
 	char advertised[LIMIT_URL_BYTES])
 {
 	const char *cluster, *incarnation, *address;
-	json_t *status = NULL;
+	json_t *status = nullptr;
 	struct rk_error err;
 	rk_id id;
 	bool ok =
@@ -265,7 +265,7 @@ put_membership(struct bytes *out, const char *name, const struct membership *m)
 static void
 answer(struct node *n, const struct change *c)
 {
-	struct bytes body = {0};
+	struct bytes body = {};
 
 	bytes_printf(&body, "{\"changed\":%s,\"dry_run\":%s,\"index\":%" PRIu64,
 		     c->is_changed ? "true" : "false",
@@ -297,7 +297,7 @@ static void
 reply_members(struct node *n, struct inbound_request *r)
 {
 	const struct configuration_at *at = core_configuration(n->core);
-	struct bytes body = {0}, members = {0};
+	struct bytes body = {}, members = {};
 	struct membership now;
 
 	changes_now(n, &now);
@@ -322,7 +322,7 @@ reply_members(struct node *n, struct inbound_request *r)
 static enum rk_code
 parse_url(const char *text, char url[LIMIT_URL_BYTES], struct rk_error *err)
 {
-	bool whole = strstr(text, "://") != NULL;
+	bool whole = strstr(text, "://") != nullptr;
 
 	if ((size_t)snprintf(url, LIMIT_URL_BYTES, "%s%s",
 			     whole ? "" : "http://", text) < LIMIT_URL_BYTES &&
@@ -338,7 +338,7 @@ parse_kind(const json_t *body, enum member_kind *kind, struct rk_error *err)
 	const char *text;
 	size_t i;
 
-	if (json_object_get(body, "role") == NULL)
+	if (json_object_get(body, "role") == nullptr)
 		return RK_OK;
 	if (json_get_text(body, "role", &text, err))
 		return err->code;
@@ -353,11 +353,11 @@ parse_kind(const json_t *body, enum member_kind *kind, struct rk_error *err)
 			 text);
 }
 
-/* Read an incarnation; `text` is NULL if there is none. */
+/* Read an incarnation; `text` is null if there is none. */
 static enum rk_code
 parse_incarnation(const char *text, struct change_spec *w, struct rk_error *err)
 {
-	if (text == NULL)
+	if (text == nullptr)
 		return RK_OK;
 	if (!members_incarnation_is_valid(text))
 		return error_set(err, RK_USAGE,
@@ -369,7 +369,7 @@ parse_incarnation(const char *text, struct change_spec *w, struct rk_error *err)
 static enum rk_code
 parse_add(const json_t *body, struct change_spec *w, struct rk_error *err)
 {
-	const char *url, *incarnation = NULL;
+	const char *url, *incarnation = nullptr;
 
 	w->type = CHANGE_ADD;
 	w->kind = MEMBER_JOINING;
@@ -381,15 +381,16 @@ parse_add(const json_t *body, struct change_spec *w, struct rk_error *err)
 		return err->code;
 	if (w->id == 0)
 		return error_set(err, RK_USAGE, "id: must be at least 1");
-	if ((json_object_get(body, "incarnation") != NULL &&
+	if ((json_object_get(body, "incarnation") != nullptr &&
 	     json_get_text(body, "incarnation", &incarnation, err)) ||
-	    (json_object_get(body, "known_index") != NULL &&
+	    (json_object_get(body, "known_index") != nullptr &&
 	     json_get_u64(body, "known_index", LIMIT_NUMBER, &w->known, err)) ||
-	    (json_object_get(body, "knows") != NULL &&
+	    (json_object_get(body, "knows") != nullptr &&
 	     json_get_u64(body, "knows", LIMIT_NUMBER, &w->version, err)))
 		return err->code;
 	/* Only a member that asks for itself knows its role. */
-	if (incarnation != NULL && json_object_get(body, "witness") != NULL &&
+	if (incarnation != nullptr &&
+	    json_object_get(body, "witness") != nullptr &&
 	    json_get_bool(body, "witness", &w->is_witness, err))
 		return err->code;
 	return parse_incarnation(incarnation, w, err);
@@ -429,7 +430,7 @@ parse_assign(const json_t *body, struct change_spec *w, struct rk_error *err)
 	w->type = CHANGE_ASSIGN;
 	if (parse_kind(body, &w->kind, err))
 		return err->code;
-	if (json_object_get(body, "url") == NULL)
+	if (json_object_get(body, "url") == nullptr)
 		return RK_OK;
 	if (json_get_text(body, "url", &url, err))
 		return err->code;
@@ -504,14 +505,14 @@ changes_handle_members(struct node *n, struct inbound_request *r)
 	const char *text = reply_request_parameter(r);
 	rk_id id = 0;
 
-	if (text != NULL &&
+	if (text != nullptr &&
 	    (!bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &id) ||
 	     id == 0))
-		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL,
+		reply_problem(n, r, PROBLEM_NOT_FOUND, nullptr,
 			      "%.100s: not the id of a member",
 			      inbound_path(r));
 	else if (request_only_reads(r) &&
-		 (level == NULL || strcmp(level, "leader") != 0))
+		 (level == nullptr || strcmp(level, "leader") != 0))
 		reply_members(n, r); /* Any member may answer. */
 	else if (!proxy_check_leader(n, r, changes_handle_members))
 		return;
@@ -536,7 +537,7 @@ static void
 handover_reply(struct node *n, struct inbound_request *r, rk_id to,
 	       bool dry_run)
 {
-	struct bytes body = {0};
+	struct bytes body = {};
 
 	bytes_printf(&body,
 		     "{\"from\":%" PRIu64 ",\"leader\":%" PRIu64
@@ -557,7 +558,7 @@ parse_target(const struct inbound_request *r, rk_id *to, struct rk_error *err)
 		return RK_OK;
 	if (json_read(inbound_body(r), LIMIT_ADMIN_BODY_BYTES, &body, err))
 		return error_wrap(err, "body");
-	if (json_object_get(body, "to") != NULL)
+	if (json_object_get(body, "to") != nullptr)
 		rc = json_get_u64(body, "to", LIMIT_NUMBER, to, err);
 	json_decref(body);
 	return rc;
@@ -574,7 +575,7 @@ check_target(struct node *n, struct inbound_request *r, rk_id to)
 
 	changes_now(n, &now);
 	if (to != 0 && member_change_kind(&now, to) == MEMBER_NONE) {
-		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL,
+		reply_problem(n, r, PROBLEM_NOT_FOUND, nullptr,
 			      "there is no member %" PRIu64, to);
 		return false;
 	}
@@ -677,9 +678,9 @@ handover_begin(struct node *n, struct inbound_request *r, rk_id to)
 			   .as.transfer_to = to != 0 ? to : space_successor(n)};
 	int rc;
 
-	rc = node_step(n, &ev, NULL);
+	rc = node_step(n, &ev, nullptr);
 	if (rc != 0) {
-		reply_problem(n, r, PROBLEM_CONFLICT, NULL, "%s",
+		reply_problem(n, r, PROBLEM_CONFLICT, nullptr, "%s",
 			      core_rc_text(rc));
 		return;
 	}
@@ -694,7 +695,8 @@ changes_handle_handover(struct node *n, struct inbound_request *r)
 	rk_id to;
 
 	if (parse_target(r, &to, &err))
-		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, nullptr, "%s",
+			      err.text);
 	else if (!proxy_check_leader(n, r, changes_handle_handover))
 		return;
 	else if ((to != n->self.id || n->settings.witness != 0) &&

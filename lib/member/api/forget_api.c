@@ -42,7 +42,7 @@ answer_forget(struct node *n, const struct change *c)
 {
 	const struct spared_count *spared = &forget_spec_of(c)->spared;
 	const char *held = forget_spec_of(c)->hold.why;
-	struct bytes body = {0};
+	struct bytes body = {};
 	struct rk_error err;
 
 	forget_note_made(n, c);
@@ -71,7 +71,7 @@ static void
 answer_erase(struct node *n, const struct change *c)
 {
 	const struct erase_spec *w = c->detail;
-	struct bytes body = {0};
+	struct bytes body = {};
 
 	/* The request that follows a dry run goes on with its plan. */
 	if (!c->dry_run)
@@ -155,7 +155,7 @@ parse_body(struct slice text, struct change *c, struct rk_error *err)
 {
 	static const char *const fields[] = {"before_index", "before_time",
 					     "keep_bytes", "keep_ms"};
-	const char *found = NULL;
+	const char *found = nullptr;
 	enum rk_code rc;
 	size_t count = 0, i;
 	json_t *body;
@@ -163,12 +163,12 @@ parse_body(struct slice text, struct change *c, struct rk_error *err)
 	if (json_read(text, LIMIT_ADMIN_BODY_BYTES, &body, err))
 		return error_wrap(err, "body");
 	for (i = 0; i < LEN(fields); i++) {
-		if (json_object_get(body, fields[i]) == NULL)
+		if (json_object_get(body, fields[i]) == nullptr)
 			continue;
 		found = fields[i];
 		count++;
 	}
-	if (json_object_get(body, "erase") != NULL && count == 0) {
+	if (json_object_get(body, "erase") != nullptr && count == 0) {
 		c->spec.type = CHANGE_ERASE;
 		c->owner = &erase_owner;
 		forget_spec_free(c->detail);
@@ -179,7 +179,7 @@ parse_body(struct slice text, struct change *c, struct rk_error *err)
 		forget_spec_of(c)->is_forced =
 			json_is_true(json_object_get(body, "force"));
 		rc = parse_field(body, found, forget_spec_of(c), err);
-		if (!rc && json_object_get(body, "count_from") != NULL)
+		if (!rc && json_object_get(body, "count_from") != nullptr)
 			rc = json_get_u64(body, "count_from", LIMIT_NUMBER,
 					  &forget_spec_of(c)->spared.next, err);
 	} else {

@@ -16,7 +16,7 @@ struct guard {
 	struct slice key;
 	bool deletes;
 	char name[LIMIT_KEY_BYTES + 1]; /* Of its group. */
-	struct job_group *group; /* The last one that was read; or NULL. */
+	struct job_group *group; /* The last one that was read; or null. */
 };
 
 static void
@@ -54,14 +54,14 @@ read_group(struct guard *g)
 	struct node *const n = g->node;
 	struct rk_error ignored;
 
-	if (g->group != NULL && strcmp(g->group->name, g->name) == 0)
+	if (g->group != nullptr && strcmp(g->group->name, g->name) == 0)
 		return true;
 	if (job_table_version(n) == 0) {
 		g->verdict->what = GUARD_LOADS;
 		return false;
 	}
 	g->group = job_table_find(n, g->name);
-	if (g->group == NULL)
+	if (g->group == nullptr)
 		return false;
 	if (job_table_read(n, g->group, budget_portion(&n->budget), &ignored))
 		g->verdict->what = GUARD_LOADS;
@@ -141,7 +141,7 @@ void
 group_guard_judge(struct node *n, const struct append_body *b,
 		  struct guard_verdict *v)
 {
-	const size_t count = b->keys.each != NULL ? b->count : 1;
+	const size_t count = b->keys.each != nullptr ? b->count : 1;
 	struct guard g = {.node = n, .verdict = v};
 
 	v->what = GUARD_ALLOWS;

@@ -39,7 +39,7 @@ read_action(const struct inbound_request *r, struct change_call *c,
 	    struct rk_error *err)
 {
 	const char *const given = inbound_query(r, "do");
-	const char *const word = given != NULL ? given : "";
+	const char *const word = given != nullptr ? given : "";
 
 	if (strcmp(word, "cancel") == 0)
 		c->action = c->choice.states != 0 ? ACTION_DROP : ACTION_CANCEL;
@@ -57,19 +57,19 @@ static enum rk_code
 check_action(const struct inbound_request *r, const struct change_call *c,
 	     struct rk_error *err)
 {
-	const bool has_after = inbound_query(r, "after") != NULL;
+	const bool has_after = inbound_query(r, "after") != nullptr;
 
 	if (c->action == ACTION_CANCEL &&
 	    (c->choice.job_count != 1 || has_after ||
-	     inbound_query(r, "seen") != NULL))
+	     inbound_query(r, "seen") != nullptr))
 		return error_set(err, RK_USAGE,
 				 "do=cancel without state= takes only one "
 				 "index=, and wait=");
-	if (c->action != ACTION_CANCEL && inbound_query(r, "wait") != NULL)
+	if (c->action != ACTION_CANCEL && inbound_query(r, "wait") != nullptr)
 		return error_set(err, RK_USAGE,
 				 "wait= is only for the cancel of one job");
 	if (c->action == ACTION_REMOVE &&
-	    (c->choice.states != 0 || c->choice.jobs != NULL || has_after))
+	    (c->choice.states != 0 || c->choice.jobs != nullptr || has_after))
 		return error_set(err, RK_USAGE,
 				 "do=remove takes only seen= and force");
 	if (c->action != ACTION_REMOVE && inbound_switch(r, "force"))
@@ -146,7 +146,7 @@ check_room(const struct queue_view *v, rk_index job, struct rk_error *err)
 	const struct job_range *const r = queue_head_find(v->head, job);
 	const struct job_row *const row = job_rows_find(v->rows, job);
 
-	if (r != NULL && r->first != r->last &&
+	if (r != nullptr && r->first != r->last &&
 	    v->head->range_count >= RANGES_MOST) {
 		error_set(err, RK_REJECTED,
 			  "the group's unfinished jobs are in %d ranges, which "
@@ -154,7 +154,8 @@ check_room(const struct queue_view *v, rk_index job, struct rk_error *err)
 			  RANGES_MOST);
 		return error_hint(err, "repeat this when some jobs have ended");
 	}
-	if (!v->is_full || row != NULL || (r != NULL && r->is_cancelled) ||
+	if (!v->is_full || row != nullptr ||
+	    (r != nullptr && r->is_cancelled) ||
 	    queue_view_state(v, job) > JOB_STATE_RUNNING)
 		return RK_OK;
 	error_set(err, RK_REJECTED,
@@ -173,7 +174,7 @@ check_cancel(struct node *n, struct change_call *c, bool has_name)
 	struct job_source s;
 	struct rk_error err;
 
-	if (jobs_request_open(n, c->call.group, &s, NULL, &err)) {
+	if (jobs_request_open(n, c->call.group, &s, nullptr, &err)) {
 		reply_error(n, r, PROBLEM_NO_LEADER, &err);
 		return false;
 	}
@@ -235,7 +236,7 @@ send_cancelled(struct node *n, const struct queue_call *c, struct job_source *s,
 {
 	const bool is_over = state == JOB_STATE_CANCELLED;
 	struct queue_record r = {.end = END_RETURNED};
-	struct bytes body = {.data = NULL};
+	struct bytes body = {};
 	uint64_t ignored;
 
 	job_source_record(s, c->request.change.jobs[0], &r, &ignored);
@@ -273,7 +274,7 @@ report_cancel(struct node *n, struct change_call *c, struct job_source *s)
 	if (state == JOB_STATE_CANCELLING || state == JOB_STATE_CANCELLED)
 		send_cancelled(n, &c->call, s, state);
 	else if (state == JOB_STATE_DONE)
-		reply_problem(n, r, PROBLEM_CONFLICT, NULL,
+		reply_problem(n, r, PROBLEM_CONFLICT, nullptr,
 			      "job %" PRIu64 " has succeeded", job);
 	else if (state == JOB_STATE_FAILED)
 		reply_problem(
@@ -337,7 +338,7 @@ static void
 answer_many(struct node *n, const struct queue_call *c)
 {
 	const struct queue_change *const change = &c->request.change;
-	struct bytes body = {.data = NULL};
+	struct bytes body = {};
 
 	bytes_append_char(&body, '{');
 	json_put_u64(&body, "count", change->result.count);
@@ -409,7 +410,7 @@ jobs_change_handle(struct node *n, struct inbound_request *r)
 		queue_call_free(&c->call);
 		return;
 	}
-	if (c->action == ACTION_CANCEL || inbound_query(r, "seen") != NULL)
+	if (c->action == ACTION_CANCEL || inbound_query(r, "seen") != nullptr)
 		c->call.route = &repeatable;
 	queue_call_begin(n, &c->call);
 }

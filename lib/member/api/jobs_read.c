@@ -66,7 +66,7 @@ static enum rk_code
 read_parameters(const struct inbound_request *r, struct jobs_read *j,
 		bool waits, struct rk_error *err)
 {
-	const bool has_index = inbound_query(r, "index") != NULL;
+	const bool has_index = inbound_query(r, "index") != nullptr;
 
 	j->limit = LIMIT_DEFAULT;
 	j->is_brief = inbound_switch(r, "brief");
@@ -102,7 +102,7 @@ jobs_read_parse(struct node *n, struct read *read)
 void
 jobs_read_free(struct jobs_read *j)
 {
-	if (j == NULL)
+	if (j == nullptr)
 		return;
 	mem_free(j->choice.jobs);
 	bytes_close(&j->page);
@@ -122,7 +122,7 @@ wanted_states(const struct jobs_read *j)
 {
 	if (j->choice.states != 0)
 		return j->choice.states;
-	if (j->choice.jobs != NULL)
+	if (j->choice.jobs != nullptr)
 		return ALL_STATES;
 	return j->counts ? JOB_LIST_UNFINISHED : JOB_LIST_LISTED;
 }
@@ -149,7 +149,7 @@ check_rights(struct pass *p)
 	struct inbound_request *const r = p->read->held.request;
 
 	if (p->rights.has_keys ||
-	    (c->jobs != NULL && (c->states == 0 || p->rights.has_records)))
+	    (c->jobs != nullptr && (c->states == 0 || p->rights.has_records)))
 		return true;
 	if (wants_only_set_back(p) && needs_no_entries(p))
 		return queue_call_check_name(p->node, r, p->jobs->group);
@@ -224,7 +224,7 @@ examine(struct pass *p, rk_index job, enum job_state *state,
 	if (is_readable || (is_wanted && may_see_state(p, *state)))
 		return PROGRESS_GOES_ON;
 	*state = JOB_STATE_ABSENT;
-	if (c->jobs == NULL || (c->states != 0 && !is_wanted))
+	if (c->jobs == nullptr || (c->states != 0 && !is_wanted))
 		return PROGRESS_GOES_ON;
 	if (!p->rights.has_keys)
 		rights_refuse_selection(p->node, r, slice_of(p->jobs->group));
@@ -243,7 +243,7 @@ seek(struct pass *p, struct job_walk *w)
 	const struct jobs_choice *const c = &p->jobs->choice;
 	size_t *const passed = &p->jobs->passed;
 
-	if (c->jobs == NULL) {
+	if (c->jobs == nullptr) {
 		const enum job_search found = job_list_seek(&p->source, w);
 
 		if (found == SEARCH_LATER)
@@ -302,7 +302,8 @@ fill(struct pass *p)
 		continue;
 	j->at = w.at;
 	if (progress == PROGRESS_PAUSED && !j->counts &&
-	    j->choice.jobs == NULL && p->node->now_ms >= j->began_ms + PAGE_MS)
+	    j->choice.jobs == nullptr &&
+	    p->node->now_ms >= j->began_ms + PAGE_MS)
 		return PROGRESS_FULL;
 	return progress;
 }

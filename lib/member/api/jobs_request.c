@@ -88,8 +88,9 @@ jobs_request_read(const struct inbound_request *r, unsigned allowed,
 	const char *const states = inbound_query(r, "state");
 	const char *const indexes = inbound_query(r, "index");
 
-	if ((states != NULL && read_states(states, allowed, &c->states, err)) ||
-	    (indexes != NULL && read_indexes(indexes, c, err)))
+	if ((states != nullptr &&
+	     read_states(states, allowed, &c->states, err)) ||
+	    (indexes != nullptr && read_indexes(indexes, c, err)))
 		return err->code;
 	return queue_call_read(r, "after", RK_COUNT, LIMIT_NUMBER, &c->after,
 			       err);
@@ -108,7 +109,8 @@ jobs_request_open(struct node *n, const char *group, struct job_source *s,
 	if (old_group_is_pending(g)) {
 		if (old_group_check_leases(g, err))
 			return err->code = RK_NO_LEADER;
-		return error_set(err, RK_NO_LEADER, "the group %s is being converted", group);
+		return error_set(err, RK_NO_LEADER,
+				 "the group %s is being converted", group);
 	}
 	job_source_open(s, n, g, gap);
 	return RK_OK;
@@ -139,7 +141,7 @@ void
 jobs_request_refuse_absent(struct node *n, struct inbound_request *r,
 			   struct job_source *s, rk_index job)
 {
-	const char *hint = NULL;
+	const char *hint = nullptr;
 
 	if (job < s->view.log.first)
 		hint = "that entry was forgotten";

@@ -9,23 +9,23 @@
 /* Free `jobs`, also after an error. */
 struct jobs_choice {
 	unsigned states; /* state=; 0: it is missing. */
-	rk_index *jobs;  /* index=, ascending; NULL: it is missing. */
+	rk_index *jobs;  /* index=, ascending; null: it is missing. */
 	size_t job_count;
 	rk_index after;
 };
 
 /* Fill a zeroed choice. state= may have only the states of `allowed`. */
-RK_CHECKED enum rk_code jobs_request_read(const struct inbound_request *r,
-					  unsigned allowed,
-					  struct jobs_choice *c,
-					  struct rk_error *err);
+[[nodiscard]] enum rk_code jobs_request_read(const struct inbound_request *r,
+					     unsigned allowed,
+					     struct jobs_choice *c,
+					     struct rk_error *err);
 
 /* Open the source of a name, which may have no group, or an unreadable one.
  * RK_NO_LEADER: the member cannot read its keys now. */
-RK_CHECKED enum rk_code jobs_request_open(struct node *n, const char *group,
-					  struct job_source *s,
-					  struct job_gap *gap,
-					  struct rk_error *err);
+[[nodiscard]] enum rk_code jobs_request_open(struct node *n, const char *group,
+					     struct job_source *s,
+					     struct job_gap *gap,
+					     struct rk_error *err);
 
 /* Answer that this entry is no job of the group. */
 void jobs_request_refuse_absent(struct node *n, struct inbound_request *r,
@@ -41,10 +41,10 @@ struct jobs_rights {
 };
 
 /* RK_NO_LEADER: this member cannot tell at present. */
-RK_CHECKED enum rk_code jobs_request_rights(struct node *n,
-					    const struct inbound_request *r,
-					    const char *group,
-					    struct jobs_rights *rights,
-					    struct rk_error *err);
+[[nodiscard]] enum rk_code jobs_request_rights(struct node *n,
+					       const struct inbound_request *r,
+					       const char *group,
+					       struct jobs_rights *rights,
+					       struct rk_error *err);
 
 #endif /* MEMBER_API_JOBS_REQUEST_H */

@@ -48,9 +48,9 @@ read_info(struct slice info, char id[LIMIT_LOCK_ID_BYTES + 1],
 	if (!rc)
 		rc = copy_id(id, text, err);
 	who = json_string_value(json_object_get(root, "Who"));
-	if (who != NULL && strchr(who, '@') != NULL)
+	if (who != nullptr && strchr(who, '@') != nullptr)
 		who = strrchr(who, '@') + 1;
-	if (who == NULL || strcspn(who, " \t\r\n") == 0)
+	if (who == nullptr || strcspn(who, " \t\r\n") == 0)
 		who = "unknown";
 	snprintf(host, HOLDER_HOST_BYTES + 1, "%.*s",
 		 (int)strcspn(who, " \t\r\n"), who);
@@ -88,7 +88,7 @@ is_unlock_by_delete(const struct inbound_request *r)
 {
 	const char *type = inbound_header(r, "Content-Type");
 
-	return inbound_method(r) == INBOUND_DELETE && type != NULL &&
+	return inbound_method(r) == INBOUND_DELETE && type != nullptr &&
 	       strcmp(type, "application/json") == 0;
 }
 
@@ -96,7 +96,7 @@ bool
 key_lock_refuse_method(struct node *n, struct inbound_request *r)
 {
 	/* The backend sends Content-MD5 with each body. */
-	if (inbound_header(r, "Content-MD5") == NULL ||
+	if (inbound_header(r, "Content-MD5") == nullptr ||
 	    request_is_for_lock(r) ||
 	    (!is_unlock_by_delete(r) && !is_info_of_backend(inbound_body(r))))
 		return false;
@@ -140,7 +140,7 @@ key_lock_read(const struct inbound_request *r, const char *key,
 	const char *id = inbound_query(r, "ID");
 
 	l->method = inbound_method(r);
-	if (!request_is_for_lock(r) && id == NULL)
+	if (!request_is_for_lock(r) && id == nullptr)
 		return RK_OK;
 	if (strlen(key) > most)
 		return error_set(err, RK_USAGE,
@@ -174,7 +174,7 @@ read_holder(struct node *n, struct key_entry entry, const char *wanted,
 	    struct lock_entry *h)
 {
 	char id[LIMIT_LOCK_ID_BYTES + 1], host[HOLDER_HOST_BYTES + 1];
-	struct line_cursor cursor = {.at = 0};
+	struct line_cursor cursor = {};
 	const uint8_t *text;
 	struct rk_error ignored;
 	struct line line;
@@ -282,7 +282,7 @@ static void
 reply_held(struct node *n, struct inbound_request *r, rk_index index)
 {
 	struct append_reply reply = {.term = core_term(n->core), .repeats = 1};
-	struct bytes body = {0};
+	struct bytes body = {};
 	const char *type;
 
 	append_reply_add(&reply, index, 1);
@@ -298,7 +298,7 @@ static void
 reply_foreign(struct node *n, struct inbound_request *r,
 	      const struct lock_entry *h)
 {
-	struct bytes body = {0};
+	struct bytes body = {};
 
 	bytes_printf(&body, "{\"ID\":\"entry-%" PRIu64 "\"", h->index);
 	json_put_word(&body, "Operation", "raft-lock");
@@ -327,9 +327,9 @@ key_lock_reply(struct node *n, const struct keys *keys,
 		reply_problem(n, r, PROBLEM_INTERNAL, "try again",
 			      "entry %" PRIu64 " cannot be read", h.index);
 	else if (l->method == INBOUND_UNLOCK)
-		reply_send(n, r, 200, NULL, &h.data);
+		reply_send(n, r, 200, nullptr, &h.data);
 	else
-		reply_problem(n, r, PROBLEM_CONDITION, NULL,
+		reply_problem(n, r, PROBLEM_CONDITION, nullptr,
 			      "the lock with the ID %s is not held", l->id);
 	bytes_close(&h.data);
 }

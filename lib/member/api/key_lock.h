@@ -31,9 +31,10 @@ bool key_lock_refuse_method(struct node *n, struct inbound_request *r);
 
 /* Read the lock of a request for `key`, whose one entry is in `b`. For LOCK and
  * UNLOCK, turn that into the entry of the lock. RK_USAGE: it is not valid. */
-RK_CHECKED enum rk_code key_lock_read(const struct inbound_request *r,
-				      const char *key, struct append_body *b,
-				      struct key_lock *l, struct rk_error *err);
+[[nodiscard]] enum rk_code key_lock_read(const struct inbound_request *r,
+					 const char *key, struct append_body *b,
+					 struct key_lock *l,
+					 struct rk_error *err);
 
 /* A write may name the lock of another key, as the backend may have another
  * address for locks. If its own key is not locked, look for that lock once,

@@ -20,11 +20,11 @@ level_parse(struct node *n, struct inbound_request *r, enum level *level)
 
 	*level = LEVEL_LINEARIZABLE;
 	while (*level < LEN(level_name)) {
-		if (text == NULL || strcmp(text, level_name[*level]) == 0)
+		if (text == nullptr || strcmp(text, level_name[*level]) == 0)
 			return true;
 		++*level;
 	}
-	reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
+	reply_problem(n, r, PROBLEM_BAD_REQUEST, nullptr,
 		      "level=%.40s: linearizable, leader or stale", text);
 	return false;
 }

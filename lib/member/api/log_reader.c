@@ -82,7 +82,7 @@ log_reader_mark_table(struct log_reader *reader)
 	struct key_marks *m = &reader->marks;
 
 	m->pattern = &reader->pattern;
-	m->accepts = reader->rights != NULL ? rights_may_read_key : NULL;
+	m->accepts = reader->rights != nullptr ? rights_may_read_key : nullptr;
 	m->filter = reader->rights;
 	if (m->most == 0)
 		m->most = reader->most_keys < SIZE_MAX
@@ -160,7 +160,7 @@ least_age_ms(const struct log_reader *reader)
 	    !(reader->has_pattern && (reader->types & 1U << RK_ENTRY_DATA)))
 		return 0;
 	return keep_fate_least_age_ms(
-		&setting, reader->has_pattern ? &reader->pattern : NULL);
+		&setting, reader->has_pattern ? &reader->pattern : nullptr);
 }
 
 static bool
@@ -179,7 +179,7 @@ is_proven(const struct log_reader *reader, uint64_t spare_ms)
 {
 	const struct kept_read *k = &reader->kept;
 	const struct past_proof proof = {
-		.keys = reader->has_pattern ? &reader->pattern : NULL,
+		.keys = reader->has_pattern ? &reader->pattern : nullptr,
 		.from = reader->next,
 		.since_ms = k->proof_ms,
 		.now_ms = clocks_now_ms(reader->node) + spare_ms};
@@ -198,7 +198,7 @@ is_proven(const struct log_reader *reader, uint64_t spare_ms)
 static bool
 awaits_table(const struct log_reader *reader)
 {
-	return key_table_with_gap(reader->node) == NULL &&
+	return key_table_with_gap(reader->node) == nullptr &&
 	       least_age_ms(reader) != 0 && !is_proven(reader, 0);
 }
 
@@ -226,17 +226,17 @@ log_reader_refuse(const struct log_reader *reader, struct inbound_request *r)
 	if (!log_reader_is_behind(reader))
 		return false;
 	first = log_reader_first(n, reader);
-	if (reader->kept.is_wanted && inbound_query(r, "kept") != NULL)
+	if (reader->kept.is_wanted && inbound_query(r, "kept") != nullptr)
 		inbound_add_header(r, HEADER_KEPT, "1");
 	/* Nothing says whose key an erased copy had. A program that reads a
 	 * range expects no other problem than the usual one. */
 	if (reader->kept.copies.erased == reader->next &&
-	    reader->rights == NULL) {
-		reply_problem(n, r,
-			      reader->repeats ? PROBLEM_ERASED
-					      : PROBLEM_FORGOTTEN,
-			      NULL, "the data of entry %" PRIu64 " were erased",
-			      reader->next);
+	    reader->rights == nullptr) {
+		reply_problem(
+			n, r,
+			reader->repeats ? PROBLEM_ERASED : PROBLEM_FORGOTTEN,
+			nullptr, "the data of entry %" PRIu64 " were erased",
+			reader->next);
 		return true;
 	}
 	/* The library then gives its own advice. */
@@ -248,9 +248,10 @@ log_reader_refuse(const struct log_reader *reader, struct inbound_request *r)
 		 "read from the start, give the Raft-First of its first reply",
 		 first);
 	reply_problem(n, r, PROBLEM_FORGOTTEN,
-		      may_have_kept && inbound_header(r, "Raft-Wait-Ms") == NULL
+		      may_have_kept && inbound_header(r, "Raft-Wait-Ms") ==
+					       nullptr
 			      ? hint
-			      : NULL,
+			      : nullptr,
 		      "entries before %" PRIu64 " were forgotten", first);
 	return true;
 }
@@ -275,7 +276,7 @@ static void
 put_digest(const struct log_reader *reader, const uint8_t *text,
 	   const struct line *line, bool is_row, struct bytes *out)
 {
-	struct bytes copy = {0};
+	struct bytes copy = {};
 	struct line brief;
 
 	line_put_digest(text, line, &copy);
@@ -320,7 +321,7 @@ emit(struct log_reader *reader, const uint8_t *text, const struct line *line,
 
 	if (!is_wanted(reader, line, is_row))
 		return RK_OK;
-	if (reader->rights != NULL)
+	if (reader->rights != nullptr)
 		rc = rights_allow_line(reader->node, reader->rights, line, err);
 	if (rc)
 		return rc == RK_DENIED ? RK_OK : rc;
@@ -345,7 +346,7 @@ read_piece(struct log_reader *reader, rk_index stop, struct bytes *piece,
 	   struct bytes *out, struct rk_error *err)
 {
 	struct history *history = machine_history(reader->node->machine);
-	struct line line = {0};
+	struct line line = {};
 	rk_index end;
 	size_t at;
 
@@ -389,7 +390,7 @@ read_rows(struct log_reader *reader, size_t max_bytes, struct bytes *out,
 	  struct rk_error *err)
 {
 	struct key_list *list = &reader->list;
-	struct line_cursor cursor = {.at = 0};
+	struct line_cursor cursor = {};
 	struct key_entry ignored;
 	enum rk_code rc = RK_OK;
 	const uint8_t *text;
@@ -428,7 +429,7 @@ is_next_row_shown(const struct log_reader *reader, struct line_cursor *cursor)
 			is_near(list), &line, &text, &ignored))
 		return true;
 	return is_wanted(reader, &line, true) &&
-	       (reader->rights == NULL ||
+	       (reader->rights == nullptr ||
 		rights_allow_line(reader->node, reader->rights, &line,
 				  &ignored) != RK_DENIED);
 }
@@ -438,7 +439,7 @@ log_reader_sift_table(struct log_reader *reader)
 {
 	const struct portion portion = budget_portion(&reader->node->budget);
 	struct key_list *list = &reader->list;
-	struct line_cursor cursor = {.at = 0};
+	struct line_cursor cursor = {};
 	struct key_entry row;
 
 	if (!key_list_prepare(list))
@@ -460,7 +461,7 @@ log_reader_sift_table(struct log_reader *reader)
 	reader->is_sifting = false;
 	if (reader->has_all_rows || reader->shown.count == reader->most_keys) {
 		*list = reader->shown;
-		reader->shown = (struct key_list){.count = 0};
+		reader->shown = (struct key_list){};
 		reader->wants_table = false;
 		return;
 	}
@@ -517,7 +518,7 @@ wants_copy(void *user, const struct line *original)
 	struct rk_error ignored;
 
 	/* The entries of other clients must not change the answer. */
-	if (reader->rights != NULL &&
+	if (reader->rights != nullptr &&
 	    rights_allow_line(reader->node, reader->rights, original,
 			      &ignored) == RK_DENIED)
 		return false;
@@ -550,10 +551,10 @@ search_kept(struct log_reader *reader, size_t *bytes, struct rk_error *err)
 			   .times = reader->times,
 			   .may_want = reader->kept.is_only_unprotected
 					       ? may_be_unprotected
-					       : NULL,
+					       : nullptr,
 			   .user = reader},
 		.keys = reader->has_pattern && !is_single ? &reader->pattern
-							  : NULL,
+							  : nullptr,
 		.most = reader->remaining,
 		.wants = wants_copy};
 	struct kept_read *k = &reader->kept;
@@ -620,8 +621,8 @@ emit_kept(struct log_reader *reader, size_t max_bytes, size_t *bytes,
 {
 	struct kept_copies *copies = &reader->kept.copies;
 	const size_t most_bytes = *bytes + PIECE_BYTES;
-	struct line_cursor cursor = {.at = 0};
-	struct bytes unpacked = {0};
+	struct line_cursor cursor = {};
+	struct bytes unpacked = {};
 	struct line line, original;
 	struct key_entry copy;
 	const uint8_t *text;
@@ -693,7 +694,7 @@ read_on(struct log_reader *reader, struct search *search, struct bytes *piece,
 	if (reader->next != from)
 		return RK_OK;
 	stop = search->stop;
-	if (!reader->has_pattern && reader->rights == NULL &&
+	if (!reader->has_pattern && reader->rights == nullptr &&
 	    reader->by[0] == '\0' && reader->remaining < stop - from)
 		stop = from + reader->remaining;
 	if (read_piece(reader, stop, piece, out, err))
@@ -717,11 +718,11 @@ log_reader_read(struct log_reader *reader, size_t max_bytes, struct bytes *out)
 	struct node *n = reader->node;
 	const rk_index applied = machine_applied(n->machine);
 	struct search search = {
-		.keys = reader->has_pattern ? &reader->pattern : NULL,
-		.by = reader->by[0] != '\0' ? reader->by : NULL,
+		.keys = reader->has_pattern ? &reader->pattern : nullptr,
+		.by = reader->by[0] != '\0' ? reader->by : nullptr,
 		.skips_repeats = !reader->repeats,
 		.to = (reader->to < applied ? reader->to : applied) + 1};
-	struct bytes piece = {0};
+	struct bytes piece = {};
 	enum rk_code rc = RK_OK;
 	struct rk_error err;
 

@@ -47,7 +47,7 @@ struct log_reader {
 	bool has_pattern;
 	struct key_pattern pattern;      /* Only entries of these keys. */
 	char by[LIMIT_AUTHOR_BYTES + 1]; /* Only these authors; "": any. */
-	char *rights; /* The patterns of a limited client; else NULL. Owned. */
+	char *rights; /* The patterns of a limited client; else null. Owned. */
 	/* First the newest entry of each key, in the order of their indexes. */
 	bool wants_table;
 	bool is_only_table; /* Without later changes. */

@@ -23,10 +23,10 @@ query_u64(struct node *n, struct inbound_request *r, const char *name,
 {
 	const char *text = inbound_query(r, name);
 
-	if (text == NULL ||
+	if (text == nullptr ||
 	    bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, value))
 		return true;
-	reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
+	reply_problem(n, r, PROBLEM_BAD_REQUEST, nullptr,
 		      "%s=%.40s: not a number of at most 2^53 - 1", name, text);
 	return false;
 }
@@ -37,9 +37,9 @@ query_time(struct node *n, struct inbound_request *r, const char *name,
 {
 	const char *text = inbound_query(r, name);
 
-	if (text == NULL || date_read_zoned(text, time_ms))
+	if (text == nullptr || date_read_zoned(text, time_ms))
 		return true;
-	reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
+	reply_problem(n, r, PROBLEM_BAD_REQUEST, nullptr,
 		      "%s=%.40s: not a time like 2026-11-23T07:12:13.794Z",
 		      name, text);
 	return false;
@@ -50,8 +50,9 @@ query_time(struct node *n, struct inbound_request *r, const char *name,
 static bool
 wants_authors(const struct inbound_request *r)
 {
-	return inbound_header(r, "Raft-Wait-Ms") == NULL ||
-	       inbound_switch(r, "authors") || inbound_query(r, "by") != NULL;
+	return inbound_header(r, "Raft-Wait-Ms") == nullptr ||
+	       inbound_switch(r, "authors") ||
+	       inbound_query(r, "by") != nullptr;
 }
 
 /* `from` may be negative: it then counts from the end of the log at the time of
@@ -61,7 +62,7 @@ parse_from(struct node *n, struct inbound_request *r, struct log_reader *reader)
 {
 	const char *text = inbound_query(r, "from");
 
-	if (text == NULL || text[0] != '-') {
+	if (text == nullptr || text[0] != '-') {
 		if (!query_u64(n, r, "from", &reader->next))
 			return false;
 		reader->has_begun = reader->next > 0;
@@ -69,7 +70,7 @@ parse_from(struct node *n, struct inbound_request *r, struct log_reader *reader)
 	}
 	if (!bytes_parse_u64(text + 1, strlen(text + 1), LIMIT_NUMBER,
 			     &reader->back)) {
-		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, nullptr,
 			      "from=%.40s: not a number", text);
 		return false;
 	}
@@ -103,10 +104,10 @@ parse_types(struct node *n, struct inbound_request *r, unsigned *types)
 	size_t len;
 
 	*types = 0;
-	while (p != NULL && *p != '\0') {
+	while (p != nullptr && *p != '\0') {
 		len = strcspn(p, ",");
 		if (!type_bit(p, len, types)) {
-			reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
+			reply_problem(n, r, PROBLEM_BAD_REQUEST, nullptr,
 				      "type=%.40s: data, noop, configuration, "
 				      "gone, delete or all",
 				      p);
@@ -129,24 +130,26 @@ parse_pattern(struct node *n, struct inbound_request *r,
 	      struct log_reader *reader)
 {
 	const char *prefix = inbound_query(r, "prefix");
-	const char *text = prefix != NULL ? prefix : inbound_query(r, "key");
-	struct bytes pattern = {0};
+	const char *text = prefix != nullptr ? prefix : inbound_query(r, "key");
+	struct bytes pattern = {};
 	struct rk_error err;
 	enum rk_code rc;
 
-	if (text == NULL)
+	if (text == nullptr)
 		return true;
-	if (prefix != NULL && strchr(prefix, '*') != NULL) {
-		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
+	if (prefix != nullptr && strchr(prefix, '*') != nullptr) {
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, nullptr,
 			      "a prefix cannot have a *: write key=PATTERN");
 		return false;
 	}
-	bytes_printf(&pattern, "%s%s%c", text, prefix != NULL ? "*" : "", '\0');
+	bytes_printf(&pattern, "%s%s%c", text, prefix != nullptr ? "*" : "",
+		     '\0');
 	rc = key_pattern_read_glob(&reader->pattern, (char *)pattern.data,
 				   &err);
 	bytes_close(&pattern);
 	if (rc)
-		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, nullptr, "%s",
+			      err.text);
 	reader->has_pattern = true;
 	return !rc;
 }
@@ -169,13 +172,13 @@ check_rights(struct log_reader *reader, struct inbound_request *r,
 	struct who client;
 
 	log_reader_limit(reader, r, &client);
-	if (reader->rights == NULL)
+	if (reader->rights == nullptr)
 		return true;
 	if (reader->has_pattern)
 		return rights_check_pattern(reader->node, r, &client,
 					    &reader->pattern, needs_all);
 	return !needs_all ||
-	       rights_check_key(reader->node, r, &client, (struct slice){0});
+	       rights_check_key(reader->node, r, &client, (struct slice){});
 }
 
 /* Whether a worker may be asking for its jobs. If some were left out, its group
@@ -183,7 +186,7 @@ check_rights(struct log_reader *reader, struct inbound_request *r,
 static bool
 polls_for_jobs(const struct log_reader *reader, const struct inbound_request *r)
 {
-	return inbound_query(r, "wait") != NULL &&
+	return inbound_query(r, "wait") != nullptr &&
 	       (reader->types & 1U << RK_ENTRY_DATA) != 0 &&
 	       reader->pattern.text[0] != KEY_RESERVED;
 }
@@ -194,10 +197,11 @@ parse_by(struct node *n, struct inbound_request *r, struct log_reader *reader)
 	const char *text = inbound_query(r, "by");
 	struct rk_error err;
 
-	if (text == NULL)
+	if (text == nullptr)
 		return true;
 	if (author_pattern_check(text, &err)) {
-		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, nullptr, "%s",
+			      err.text);
 		return false;
 	}
 	memcpy(reader->by, text, strlen(text) + 1);
@@ -210,9 +214,10 @@ parse_by(struct node *n, struct inbound_request *r, struct log_reader *reader)
 static bool
 parse_kept(struct log_reader *reader, struct inbound_request *r)
 {
-	reader->kept.is_wanted = !reader->repeats &&
-				 (inbound_header(r, "Raft-Wait-Ms") == NULL ||
-				  inbound_query(r, "kept") != NULL);
+	reader->kept.is_wanted =
+		!reader->repeats &&
+		(inbound_header(r, "Raft-Wait-Ms") == nullptr ||
+		 inbound_query(r, "kept") != nullptr);
 	reader->kept.is_only_unprotected = inbound_switch(r, "unprotected");
 	return query_u64(reader->node, r, "kept", &reader->kept.gaps_before);
 }
@@ -275,7 +280,7 @@ log_reader_parse_table(struct node *n, struct inbound_request *r,
 	    !query_u64(n, r, "limit", &reader->most_keys) ||
 	    !query_u64(n, r, "before", &reader->marks.before))
 		return false;
-	if (inbound_query(r, "type") == NULL)
+	if (inbound_query(r, "type") == nullptr)
 		reader->types |= 1U << RK_ENTRY_DELETE;
 	reader->pattern.has_reserved = inbound_switch(r, "all");
 	/* A short page would pass for proof that there are no more keys. */

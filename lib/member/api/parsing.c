@@ -40,19 +40,19 @@ drop(struct parse **link)
 void
 parsing_close(struct node *n)
 {
-	while (n->parses != NULL)
+	while (n->parses != nullptr)
 		drop(&n->parses);
 }
 
-/* The parse of `r`; NULL: there is none. */
+/* The parse of `r`; null: there is none. */
 static struct parse *
 find(const struct node *n, const struct inbound_request *r)
 {
 	struct parse *p = n->parses;
 
-	if (p == NULL || inbound_body(r).len <= SMALL_BYTES)
-		return NULL;
-	while (p != NULL && p->request != r)
+	if (p == nullptr || inbound_body(r).len <= SMALL_BYTES)
+		return nullptr;
+	while (p != nullptr && p->request != r)
 		p = p->next;
 	return p;
 }
@@ -62,7 +62,7 @@ parsing_result(const struct node *n, const struct inbound_request *r)
 {
 	const struct parse *p = find(n, r);
 
-	return p != NULL ? &p->lines : NULL;
+	return p != nullptr ? &p->lines : nullptr;
 }
 
 void
@@ -71,7 +71,7 @@ parsing_forget(struct node *n, const struct inbound_request *r)
 	const struct parse *p = find(n, r);
 	struct parse **link = &n->parses;
 
-	if (p == NULL)
+	if (p == nullptr)
 		return;
 	while (*link != p)
 		link = &(*link)->next;
@@ -126,7 +126,7 @@ parsing_is_done(struct node *n, struct inbound_request *r, bool has_keys,
 
 	if (body.len <= SMALL_BYTES ||
 	    !field_is_json_lines(inbound_header(r, "Content-Type")) ||
-	    find(n, r) != NULL)
+	    find(n, r) != nullptr)
 		return true;
 	if (!reply_charge(n, r, body.len))
 		return false;

@@ -17,7 +17,7 @@ void parsing_close(struct node *n);
 bool parsing_is_done(struct node *n, struct inbound_request *r, bool has_keys,
 		     void (*resume)(struct node *n, struct inbound_request *r));
 
-/* What the thread has decoded of `r`; NULL: it was not needed. */
+/* What the thread has decoded of `r`; null: it was not needed. */
 const struct json_lines *parsing_result(const struct node *n,
 					const struct inbound_request *r);
 

@@ -37,7 +37,7 @@ bool proxy_check_leader(struct node *n, struct inbound_request *r,
 			void (*local)(struct node *n,
 				      struct inbound_request *r));
 /* Append headers for a request that passes `r` on, each with a NUL: one of `r`
- * with this value, unless that is NULL; and those that say who asks. */
+ * with this value, unless that is null; and those that say who asks. */
 void proxy_put_header(struct bytes *text, const char *name, const char *value);
 #define PROXY_CLIENT_HEADERS 2
 void proxy_put_client(struct bytes *text, const struct inbound_request *r);

@@ -45,7 +45,7 @@ enum stage {
 };
 
 struct query {
-	/* Its request is NULL if the client has left. It waits for `mark` until
+	/* Its request is null if the client has left. It waits for `mark` until
 	 * held.until_ms. */
 	struct waiter held;
 	struct job job;
@@ -65,11 +65,11 @@ struct query {
 };
 
 struct queries {
-	const struct rk_machine *machine; /* NULL: it accepts no queries. */
+	const struct rk_machine *machine; /* Null: it accepts no queries. */
 	int event_fd;
 	atomic_bool is_stopped; /* No query may start. */
 	struct janitor *threads[THREADS];
-	struct query *asked[THREADS]; /* NULL: the thread is idle. */
+	struct query *asked[THREADS]; /* Null: the thread is idle. */
 	/* The last known state of the machine, and the next state to check
 	 * for. */
 	struct mark done;
@@ -81,8 +81,8 @@ query_open(struct node *n, const struct rk_machine *machine, int event_fd)
 {
 	struct queries *qs = n->queries = mem_alloc(1, sizeof *qs);
 
-	qs->machine =
-		machine != NULL && machine->query != NULL ? machine : NULL;
+	qs->machine = machine != nullptr && machine->query != nullptr ? machine
+								      : nullptr;
 	qs->event_fd = event_fd;
 	atomic_init(&qs->is_stopped, false);
 }
@@ -121,7 +121,7 @@ run_query(struct job *job)
 	if (atomic_load(&q->queries->is_stopped))
 		return;
 	q->rc = m->query(m->user,
-			 q->text.data != NULL ? q->text.data : (uint8_t *)"",
+			 q->text.data != nullptr ? q->text.data : (uint8_t *)"",
 			 q->text.len, q->reply, &q->err);
 }
 
@@ -190,7 +190,7 @@ done_query(struct job *job)
 
 	assert(q->stage == STAGE_ASKED);
 	q->stage = STAGE_ANSWERED;
-	q->queries->asked[q->thread] = NULL;
+	q->queries->asked[q->thread] = nullptr;
 }
 
 /* A thread for the next query; THREADS: no slot is free. */
@@ -200,9 +200,9 @@ find_thread(const struct queries *qs)
 	size_t idle = THREADS, slots = 0, i;
 
 	for (i = 0; i < THREADS; i++) {
-		if (qs->asked[i] == NULL)
+		if (qs->asked[i] == nullptr)
 			idle = idle < i ? idle : i;
-		else if (qs->asked[i]->held.request != NULL)
+		else if (qs->asked[i]->held.request != nullptr)
 			slots++;
 	}
 	return slots < SLOTS ? idle : THREADS;
@@ -216,9 +216,9 @@ ask(struct node *n, struct query *q, size_t thread)
 	struct queries *qs = n->queries;
 	struct rk_error err;
 
-	if (qs->threads[thread] == NULL &&
+	if (qs->threads[thread] == nullptr &&
 	    janitor_open(qs->event_fd, &qs->threads[thread], &err)) {
-		reply_problem(n, q->held.request, PROBLEM_BUSY, NULL, "%s",
+		reply_problem(n, q->held.request, PROBLEM_BUSY, nullptr, "%s",
 			      err.text);
 		return false;
 	}
@@ -257,7 +257,7 @@ try_to_ask(struct node *n, struct query *q)
 	const char *why = feed_error(n);
 	size_t thread;
 
-	if (why != NULL) {
+	if (why != nullptr) {
 		reply_ask_another(n, q->held.request, why);
 		return true;
 	}
@@ -291,7 +291,7 @@ answer(struct node *n, struct query *q)
 					      : PROBLEM_INTERNAL,
 			    &q->err);
 	} else if (reply->count != 1) {
-		reply_problem(n, r, PROBLEM_INTERNAL, NULL,
+		reply_problem(n, r, PROBLEM_INTERNAL, nullptr,
 			      "the machine gave %zu answers to a question",
 			      reply->count);
 	} else if (reply->data.len > LIMIT_ANSWER_BYTES) {
@@ -309,11 +309,11 @@ answer(struct node *n, struct query *q)
 static void
 check_client(struct node *n, struct query *q)
 {
-	if (q->held.request == NULL || !waiter_has_left(n, &q->held))
+	if (q->held.request == nullptr || !waiter_has_left(n, &q->held))
 		return;
-	reply_problem(n, q->held.request, PROBLEM_BAD_REQUEST, NULL,
+	reply_problem(n, q->held.request, PROBLEM_BAD_REQUEST, nullptr,
 		      "the client did not wait");
-	q->held.request = NULL;
+	q->held.request = nullptr;
 }
 
 static bool
@@ -325,13 +325,13 @@ advance(struct node *n, struct waiter *held)
 		return false; /* inbound_close() answers it. */
 	if (q->stage == STAGE_WAITING) {
 		check_client(n, q);
-		return held->request == NULL || try_to_ask(n, q);
+		return held->request == nullptr || try_to_ask(n, q);
 	}
 	/* A restarted machine may answer before it has applied all entries
 	 * again. */
 	if (!feed_has_applied(n, q->mark.index))
 		q->is_invalid = true;
-	if (held->request != NULL && q->stage == STAGE_ANSWERED)
+	if (held->request != nullptr && q->stage == STAGE_ANSWERED)
 		answer(n, q);
 	return q->stage == STAGE_ANSWERED;
 }
@@ -341,7 +341,7 @@ deadline_ms(const struct node *n, const struct waiter *held)
 {
 	const struct query *q = (const struct query *)held;
 
-	if (held->request == NULL)
+	if (held->request == nullptr)
 		return 0;
 	return q->stage == STAGE_WAITING && held->until_ms > n->now_ms
 		       ? deadline_min(held->check_ms, held->until_ms)
@@ -367,13 +367,13 @@ query_tick(struct node *n)
 	struct queries *qs = n->queries;
 	size_t i;
 
-	if (qs->machine == NULL)
+	if (qs->machine == nullptr)
 		return;
 	for (i = 0; i < THREADS; i++) {
-		if (qs->asked[i] != NULL)
+		if (qs->asked[i] != nullptr)
 			janitor_poll(qs->threads[i]);
 		/* Still running. If its client has left, its slot is free. */
-		if (qs->asked[i] != NULL)
+		if (qs->asked[i] != nullptr)
 			check_client(n, qs->asked[i]);
 	}
 	note_done(n);
@@ -392,11 +392,11 @@ parse_text(struct node *n, struct inbound_request *r, struct bytes *text)
 		inbound_take_body(r, text);
 		return true;
 	}
-	if (q != NULL) {
+	if (q != nullptr) {
 		bytes_append_text(text, q);
 		return true;
 	}
-	reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
+	reply_problem(n, r, PROBLEM_BAD_REQUEST, nullptr,
 		      "no question: GET /v1/query?q=TEXT");
 	return false;
 }
@@ -405,15 +405,15 @@ void
 query_handle(struct node *n, struct inbound_request *r)
 {
 	struct queries *qs = n->queries;
-	struct bytes text = {0};
+	struct bytes text = {};
 	struct query *q;
 	enum level level;
 
-	if (qs->machine == NULL) {
+	if (qs->machine == nullptr) {
 		reply_problem(n, r, PROBLEM_NOT_FOUND,
 			      "start it with a program that answers: raft-node "
 			      "serve ... --query=COMMAND -- PROGRAM",
-			      n->feed != NULL
+			      n->feed != nullptr
 				      ? "this member's machine takes no "
 					"questions"
 				      : "this member has no machine to ask");

@@ -7,7 +7,7 @@
 #include "disk/machine/replies.h"
 #include "member/node/node.h"
 
-/* `machine` may be NULL. The threads of the queries write to `event_fd`. */
+/* `machine` may be null. The threads of the queries write to `event_fd`. */
 void query_open(struct node *n, const struct rk_machine *machine, int event_fd);
 /* Start no more queries. */
 void query_stop(struct node *n);

@@ -18,7 +18,7 @@
 
 struct call_waiter {
 	struct waiter held;
-	struct queue_call *call; /* NULL: it was passed on. */
+	struct queue_call *call; /* Null: it was passed on. */
 };
 
 /* ---- reading a request ---- */
@@ -92,7 +92,7 @@ queue_call_read(const struct inbound_request *r, const char *name,
 {
 	const char *const text = inbound_query(r, name);
 
-	if (text == NULL)
+	if (text == nullptr)
 		return RK_OK;
 	if (rk_quantity_read(what, text, value, err))
 		return error_wrap(err, "%s", name);
@@ -120,7 +120,7 @@ queue_call_refuse(struct node *n, struct inbound_request *r,
 void
 queue_call_free(struct queue_call *c)
 {
-	if (c->route->close != NULL)
+	if (c->route->close != nullptr)
 		c->route->close(c);
 	mem_free(c);
 }
@@ -131,7 +131,7 @@ free_waiter(struct node *n, struct waiter *held)
 	struct call_waiter *const w = (struct call_waiter *)held;
 
 	(void)n;
-	if (w->call != NULL)
+	if (w->call != nullptr)
 		queue_call_free(w->call);
 	mem_free(w);
 }
@@ -154,7 +154,7 @@ refuse_as_unknown(struct node *n, const struct queue_call *c, const char *why)
 	reply_problem(n, c->http, PROBLEM_OUTCOME_UNKNOWN,
 		      c->route->is_repeatable
 			      ? "it is safe to repeat this request"
-			      : NULL,
+			      : nullptr,
 		      "%s", why);
 }
 
@@ -282,7 +282,7 @@ advance_version(struct node *n, struct waiter *held)
 		return true;
 	if (!submit(n, w->call, &is_answered))
 		return is_answered;
-	w->call = NULL;
+	w->call = nullptr;
 	return true;
 }
 

@@ -17,7 +17,7 @@ struct queue_route {
 	/* Answer `c->http`. False: not yet; this is then called in each pass,
 	 * and at `c->answer_ms`. */
 	bool (*answer)(struct node *n, struct queue_call *c);
-	/* Free what the call points to; may be NULL. */
+	/* Free what the call points to; may be null. */
 	void (*close)(struct queue_call *c);
 	/* A request that has written may still be passed to the next leader. */
 	bool is_repeatable;
@@ -55,10 +55,11 @@ bool queue_call_check_selection(struct node *n, struct inbound_request *r,
 
 /* Read a parameter that is a count or a duration of at most `most`. If it is
  * missing, `*value` stays. */
-RK_CHECKED enum rk_code queue_call_read(const struct inbound_request *r,
-					const char *name, enum rk_quantity what,
-					uint64_t most, uint64_t *value,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code queue_call_read(const struct inbound_request *r,
+					   const char *name,
+					   enum rk_quantity what, uint64_t most,
+					   uint64_t *value,
+					   struct rk_error *err);
 
 /* Begin a call whose public fields are set, except for the request's `client`
  * and `until_ms`. This member leads. It frees the call in the end. */

@@ -26,7 +26,7 @@ struct read {
 	bool needs_table;   /* Of keys; see also `reader.wants_table`. */
 	bool is_prefetched; /* The line of its entry is in the CPU's cache. */
 	uint64_t survey;    /* The number of its survey; 0: it has none. */
-	char *key;          /* The key that it is about; or NULL. */
+	char *key;          /* The key that it is about; or null. */
 	uint64_t poll_ms;   /* wait=; 0: none. */
 	/* When it began to need several passes; 0: it does not. */
 	uint64_t search_ms;
@@ -36,7 +36,7 @@ struct read {
 	uint64_t repair_ms;   /* The entries are damaged: try again then. */
 	struct ticket_holder
 		holder;         /* With a ticket, it waits for a deletion. */
-	struct jobs_read *jobs; /* Of GET /v1/jobs; or NULL. */
+	struct jobs_read *jobs; /* Of GET /v1/jobs; or null. */
 	struct key_tags wanted; /* If-Match; without it, any entry. */
 	struct key_tags known;  /* If-None-Match; without it, no entry. */
 };

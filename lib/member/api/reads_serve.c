@@ -42,13 +42,13 @@ read_add_level(struct node *n, const struct read *read)
 	inbound_add_number(read->held.request, "Raft-First",
 			   log_reader_first(n, &read->reader));
 	if (read->reader.kept.is_wanted &&
-	    inbound_query(read->held.request, "kept") != NULL) {
+	    inbound_query(read->held.request, "kept") != nullptr) {
 		inbound_add_header(read->held.request, HEADER_KEPT, "1");
 		inbound_add_header(read->held.request, HEADER_KEPT_RANGES, "1");
 	}
 	/* For the followers, which ask in read_index.c. */
 	if (node_is_leader(n) &&
-	    inbound_header(read->held.request, "Raft-Forwarded") != NULL)
+	    inbound_header(read->held.request, "Raft-Forwarded") != nullptr)
 		inbound_add_number(read->held.request, "Raft-Now-Ms",
 				   clocks_now_ms(n));
 	level_add_headers(
@@ -118,7 +118,7 @@ is_awaited(struct node *n, struct read *read, const char *what)
 	    (!inbound_has_left(r) ||
 	     n->now_ms < read->search_ms + WAITER_CHECK_MS))
 		return true;
-	reply_problem(n, r, PROBLEM_BUSY, NULL, "too many %s at once", what);
+	reply_problem(n, r, PROBLEM_BUSY, nullptr, "too many %s at once", what);
 	return false;
 }
 
@@ -157,20 +157,20 @@ reply_entry(struct node *n, const struct read *read, const struct line *line,
 {
 	struct inbound_request *r = read->held.request;
 	const bool is_watched =
-		row != NULL && read->reader.rights != NULL &&
+		row != nullptr && read->reader.rights != nullptr &&
 		rights_may_watch_key(read->reader.rights, slice_of(read->key));
 	const char *type = "application/octet-stream";
-	struct bytes data = {0};
+	struct bytes data = {};
 
-	if (read->reader.rights != NULL && !is_watched &&
+	if (read->reader.rights != nullptr && !is_watched &&
 	    !rights_check_entry(n, r, read->reader.rights, line))
 		return;
-	if (row != NULL)
+	if (row != nullptr)
 		reply_add_tag(r, row->index);
-	if (row != NULL && row->ttl_ms != 0)
+	if (row != nullptr && row->ttl_ms != 0)
 		inbound_add_number(r, "Raft-Ttl-Ms", row->ttl_ms);
 	if (line->type == RK_ENTRY_GONE) {
-		reply_problem(n, r, PROBLEM_ERASED, NULL,
+		reply_problem(n, r, PROBLEM_ERASED, nullptr,
 			      "the data of entry %" PRIu64 " were erased",
 			      read->reader.next);
 		return;
@@ -183,7 +183,7 @@ reply_entry(struct node *n, const struct read *read, const struct line *line,
 	add_author(r, line->by);
 	inbound_add_number(r, "Raft-Entry-Term", line->term);
 	inbound_add_header(r, "Raft-Type", rk_entry_type_name(line->type));
-	if (row != NULL &&
+	if (row != nullptr &&
 	    field_prefers(inbound_header(r, "Accept"), "application/json",
 			  type) &&
 	    is_json(n->reads, row->index, &data))
@@ -212,7 +212,7 @@ static bool
 find_entry(struct node *n, struct read *read, struct line *line)
 {
 	const rk_index at = log_reader_locate(&read->reader);
-	struct bytes original = {0};
+	struct bytes original = {};
 	struct line copy;
 	bool is_found;
 
@@ -240,7 +240,7 @@ serve_entry(struct node *n, struct read *read, const struct key_entry *row)
 	struct line line;
 
 	if (index > machine_applied(n->machine))
-		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL,
+		reply_problem(n, r, PROBLEM_NOT_FOUND, nullptr,
 			      "no entry %" PRIu64 "; the last one is %" PRIu64,
 			      index, machine_applied(n->machine));
 	else if (find_entry(n, read, &line))
@@ -248,7 +248,7 @@ serve_entry(struct node *n, struct read *read, const struct key_entry *row)
 	else if (wait_for_repair(n, read))
 		is_done = false;
 	else
-		reply_problem(n, r, PROBLEM_INTERNAL, NULL,
+		reply_problem(n, r, PROBLEM_INTERNAL, nullptr,
 			      "entry %" PRIu64 " cannot be read", index);
 	text->len = 0;
 	if (text->cap > 2 * ENTRY_BYTES)
@@ -298,7 +298,7 @@ static bool
 search_on(struct node *n, struct read *read)
 {
 	struct inbound_request *r = read->held.request;
-	struct bytes body = {0};
+	struct bytes body = {};
 
 	if (read->search_ms == 0)
 		read->search_ms = n->now_ms;
@@ -331,7 +331,7 @@ serve_range(struct node *n, struct read *read)
 {
 	struct log_reader *reader = &read->reader;
 	const rk_index from = reader->next;
-	struct bytes body = {0};
+	struct bytes body = {};
 	bool done;
 
 	if (inbound_is_gone(read->held.request)) {
@@ -342,7 +342,7 @@ serve_range(struct node *n, struct read *read)
 		bytes_close(&body);
 		if (wait_for_repair(n, read))
 			return false;
-		reply_problem(n, read->held.request, PROBLEM_INTERNAL, NULL,
+		reply_problem(n, read->held.request, PROBLEM_INTERNAL, nullptr,
 			      "the history cannot be read");
 		return true;
 	}
@@ -397,7 +397,7 @@ read_serve_key(struct node *n, struct read *read)
 {
 	struct slice key = {(const uint8_t *)read->key, strlen(read->key)};
 	struct inbound_request *r = read->held.request;
-	struct key_entry entry = {0};
+	struct key_entry entry = {};
 	bool is_known;
 
 	keys_find(key_table(n), key, &entry);
@@ -406,7 +406,7 @@ read_serve_key(struct node *n, struct read *read)
 	    !append_tags_have(&read->wanted, entry.index, FIELD_STRONG)) {
 		read_add_level(n, read);
 		reply_add_tag(r, entry.index);
-		reply_problem(n, r, PROBLEM_CONDITION, NULL,
+		reply_problem(n, r, PROBLEM_CONDITION, nullptr,
 			      "the newest entry of %s is %" PRIu64, read->key,
 			      entry.index);
 		return true;
@@ -416,14 +416,14 @@ read_serve_key(struct node *n, struct read *read)
 		return false;
 	inbound_add_number(r, "Raft-Now-Ms", clocks_cluster_ms(n));
 	if (entry.index == 0) {
-		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL, "no such key: %s",
-			      read->key);
+		reply_problem(n, r, PROBLEM_NOT_FOUND, nullptr,
+			      "no such key: %s", read->key);
 		return true;
 	}
 	if (is_known) {
 		read_add_level(n, read);
 		reply_add_tag(r, entry.index);
-		reply_send(n, r, 304, NULL, &(struct bytes){0});
+		reply_send(n, r, 304, nullptr, &(struct bytes){});
 		return true;
 	}
 	read->reader.next = entry.at;
@@ -434,11 +434,12 @@ bool
 read_serve_work(struct node *n, struct read *read)
 {
 	struct slice report = surveys_report(n);
-	struct bytes body = {0};
+	struct bytes body = {};
 
 	if (read->survey == 0) {
 		read->survey = surveys_want(n);
-		if (inbound_header(read->held.request, "Raft-Wait-Ms") == NULL)
+		if (inbound_header(read->held.request, "Raft-Wait-Ms") ==
+		    nullptr)
 			read->held.until_ms = n->now_ms + SURVEY_MS;
 		return false;
 	}
@@ -480,7 +481,7 @@ static bool
 serve_follow(struct node *n, struct read *read)
 {
 	read_stream(n, read, read->reader.is_stale ? FOLLOW_HERE : FOLLOW,
-		    (struct bytes){0});
+		    (struct bytes){});
 	return true;
 }
 
@@ -493,7 +494,7 @@ read_serve_follow(struct node *n, struct read *read)
 static bool
 serve_single(struct node *n, struct read *read)
 {
-	return serve_entry(n, read, NULL);
+	return serve_entry(n, read, nullptr);
 }
 
 bool
@@ -514,7 +515,7 @@ read_serve_keys(struct node *n, struct read *read)
 	if (!log_reader_refuse(&read->reader, read->held.request))
 		read_stream(n, read,
 			    read->level == LEVEL_STALE ? FOLLOW_HERE : FOLLOW,
-			    (struct bytes){0});
+			    (struct bytes){});
 	return true;
 }
 

@@ -27,9 +27,9 @@
 struct relay {
 	struct node *node;
 	struct relay *next;
-	struct inbound_request *request; /* NULL: the reply has begun. */
+	struct inbound_request *request; /* Null: the reply has begun. */
 	struct inbound_stream *stream;
-	struct outbound_call *call; /* NULL: it has ended. */
+	struct outbound_call *call; /* Null: it has ended. */
 	int status;
 	uint64_t length;      /* Of the reply's body; 0: not known. */
 	struct bytes headers; /* Of the reply, as lines. */
@@ -69,7 +69,7 @@ next_piece(void *user, struct bytes *out)
 
 	bytes_append(out, y->waiting.data, y->waiting.len);
 	y->waiting.len = 0;
-	if (y->call == NULL) {
+	if (y->call == nullptr) {
 		if (y->is_cut)
 			inbound_stream_fail(y->stream);
 		return false;
@@ -87,8 +87,8 @@ on_closed(void *user)
 {
 	struct relay *y = user;
 
-	y->stream = NULL;
-	if (y->call != NULL)
+	y->stream = nullptr;
+	if (y->call != nullptr)
 		outbound_cancel(y->call);
 	else
 		relay_free(y);
@@ -135,10 +135,10 @@ begin_stream(struct relay *y)
 {
 	inbound_add_lines(y->request, &y->headers);
 	inbound_set_length(y->request, y->length);
-	y->stream = inbound_stream(y->request, y->status, NULL, y, next_piece,
-				   on_closed);
+	y->stream = inbound_stream(y->request, y->status, nullptr, y,
+				   next_piece, on_closed);
 	inbound_stream_on_small(y->stream, has_little);
-	y->request = NULL;
+	y->request = nullptr;
 }
 
 static void
@@ -147,7 +147,7 @@ on_header(void *user, struct slice line)
 	const int status = http_line_status(line);
 	struct relay *y = user;
 
-	if (y->request == NULL)
+	if (y->request == nullptr)
 		return;
 	if (status != 0) {
 		y->status = status;
@@ -170,7 +170,7 @@ on_data(void *user, struct outbound_call *call, struct slice piece)
 {
 	struct relay *y = user;
 
-	if (y->stream == NULL)
+	if (y->stream == nullptr)
 		return false;
 	y->heard_ms = y->node->now_ms;
 	bytes_append(&y->waiting, piece.data, piece.len);
@@ -188,7 +188,7 @@ refuse_unreachable(struct node *n, struct inbound_request *r, enum cause cause,
 {
 	inbound_add_header(r, HEADER_RELAY_FAILED, why);
 	inbound_add_header(r, HEADER_RELAY_CAUSE, cause_name(cause));
-	reply_problem(n, r, PROBLEM_NO_LEADER, NULL,
+	reply_problem(n, r, PROBLEM_NO_LEADER, nullptr,
 		      "cannot reach the other member: %s", why);
 }
 
@@ -208,14 +208,16 @@ choose_data_member(const struct node *n, rk_id other)
 	const struct addresses *a = &n->addresses;
 	size_t i;
 
-	if (data_leader(n) != other && members_url(n, data_leader(n)) != NULL)
+	if (data_leader(n) != other &&
+	    members_url(n, data_leader(n)) != nullptr)
 		return data_leader(n);
 	for (i = 0; i < a->count; i++) {
 		const struct member_address *const m =
 			&a->members[(i + n->now_ms / 1000) % a->count];
 
 		if (m->id != other && m->knows >= VERSION_LEAST &&
-		    !witness_is_self(n, m->id) && members_url(n, m->id) != NULL)
+		    !witness_is_self(n, m->id) &&
+		    members_url(n, m->id) != nullptr)
 			return m->id;
 	}
 	return 0;
@@ -226,7 +228,7 @@ choose_data_member(const struct node *n, rk_id other)
 static void
 refer(struct node *n, struct inbound_request *r, const char *why)
 {
-	struct bytes body = {0};
+	struct bytes body = {};
 	char detail[256];
 
 	snprintf(
@@ -249,17 +251,18 @@ answer(struct relay *y, const struct outbound_reply *reply)
 					  reply->outcome == OUTBOUND_CANCELLED
 				  ? "no reply from that member"
 				  : reply->why;
-	struct bytes body = {0};
+	struct bytes body = {};
 
 	if (reply->outcome == OUTBOUND_OK && is_acceptable(y)) {
 		bytes_append(&body, reply->body.data, reply->body.len);
 		inbound_add_lines(y->request, &y->headers);
-		inbound_reply(y->request, reply->status, NULL, &body);
+		inbound_reply(y->request, reply->status, nullptr, &body);
 	} else if (!request_only_reads(y->request) &&
 		   reply->outcome != OUTBOUND_UNREACHABLE &&
 		   reply->outcome != OUTBOUND_DISTRUSTED) {
 		reply_problem(y->node, y->request, PROBLEM_OUTCOME_UNKNOWN,
-			      NULL, "no reply from the other member: %s", why);
+			      nullptr, "no reply from the other member: %s",
+			      why);
 	} else if (y->to == 0) {
 		refuse_unreachable(y->node, y->request, reply->cause, why);
 	} else if (inbound_has_left(y->request) || !ask_data_member(y)) {
@@ -274,13 +277,13 @@ on_done(void *user, struct outbound_call *call,
 	struct relay *y = user;
 
 	(void)call;
-	y->call = NULL;
+	y->call = nullptr;
 	y->is_cut = reply->outcome != OUTBOUND_OK;
-	if (y->request != NULL)
+	if (y->request != nullptr)
 		answer(y, reply);
-	if (y->stream != NULL)
+	if (y->stream != nullptr)
 		inbound_wake(y->stream);
-	else if (y->call == NULL)
+	else if (y->call == nullptr)
 		relay_free(y);
 }
 
@@ -308,7 +311,7 @@ start(struct relay *y, const char *url)
 	const struct inbound_request *r = y->request;
 	const bool is_followed = inbound_switch(r, "follow");
 	const struct node *n = y->node;
-	struct bytes text = {0};
+	struct bytes text = {};
 	size_t count = 1, i;
 
 	proxy_put_header(&text, "Raft-Cluster", n->self.cluster);
@@ -347,8 +350,8 @@ count_calls(const struct node *n)
 	const struct relay *y;
 	size_t count = 0;
 
-	for (y = n->relays; y != NULL; y = y->next)
-		count += y->call != NULL;
+	for (y = n->relays; y != nullptr; y = y->next)
+		count += y->call != nullptr;
 	return count;
 }
 
@@ -362,11 +365,12 @@ make_room(struct node *n)
 
 	if (count_calls(n) < RELAYS_MAX)
 		return true;
-	for (y = n->relays; y != NULL; y = next) {
+	for (y = n->relays; y != nullptr; y = next) {
 		next = y->next;
-		if (y->call != NULL &&
-		    (y->request != NULL ? inbound_has_left(y->request)
-					: inbound_stream_has_left(y->stream)))
+		if (y->call != nullptr &&
+		    (y->request != nullptr
+			     ? inbound_has_left(y->request)
+			     : inbound_stream_has_left(y->stream)))
 			outbound_cancel(y->call);
 	}
 	return count_calls(n) < RELAYS_MAX;
@@ -391,7 +395,7 @@ relay_handle(struct node *n, struct inbound_request *r, const char *url)
 	const char *own = members_own_url(n);
 
 	if (inbound_user_scope(r) < SCOPE_READ || strcmp(url, n->url) == 0 ||
-	    (own != NULL && strcmp(url, own) == 0))
+	    (own != nullptr && strcmp(url, own) == 0))
 		return false;
 	if (!is_member_url(n, url))
 		refuse_unreachable(n, r, CAUSE_OTHER,
@@ -431,15 +435,15 @@ relay_to_data_member(struct node *n, struct inbound_request *r)
 	inbound_add_header(r, HEADER_WITNESS, "1");
 	if (standing_is_outside(n)) {
 		proxy_refuse_outside(n, r);
-	} else if (inbound_header(r, HEADER_WITNESS) != NULL ||
-		   inbound_header(r, "Raft-Forwarded") != NULL) {
+	} else if (inbound_header(r, HEADER_WITNESS) != nullptr ||
+		   inbound_header(r, "Raft-Forwarded") != nullptr) {
 		refer(n, r, "another member has passed the request on");
 	} else if (!make_room(n)) {
 		refer(n, r, "too many reads at once");
 	} else if (reply_charge(n, r, WAITING_BYTES)) {
 		y = relay_new(n, r);
 		y->can_resume = inbound_switch(r, "follow") &&
-				inbound_header(r, "Raft-Wait-Ms") != NULL;
+				inbound_header(r, "Raft-Wait-Ms") != nullptr;
 		if (ask_data_member(y))
 			return;
 		refer(n, r, "no data member is available");
@@ -453,10 +457,10 @@ should_give_up(const struct node *n, const struct relay *y)
 {
 	const rk_id leader = data_leader(n);
 
-	if (y->to == 0 || y->to == leader || y->call == NULL || y->is_paused)
+	if (y->to == 0 || y->to == leader || y->call == nullptr || y->is_paused)
 		return false;
 	if (leader != 0 && leader != y->leader &&
-	    (y->request != NULL || y->can_resume))
+	    (y->request != nullptr || y->can_resume))
 		return true;
 	return n->now_ms >= y->heard_ms + SILENT_MS;
 }
@@ -466,7 +470,7 @@ relay_tick(struct node *n)
 {
 	struct relay *y, *next;
 
-	for (y = n->relays; y != NULL; y = next) {
+	for (y = n->relays; y != nullptr; y = next) {
 		next = y->next;
 		if (should_give_up(n, y))
 			outbound_cancel(y->call);

@@ -6,7 +6,7 @@
 
 #include "entry/line.h"
 
-_Static_assert(WHO_NAME_BYTES <= LIMIT_AUTHOR_BYTES + 1, "a name must fit");
+static_assert(WHO_NAME_BYTES <= LIMIT_AUTHOR_BYTES + 1, "a name must fit");
 
 void
 authors_find(const struct node *n, const struct inbound_request *r,
@@ -15,7 +15,7 @@ authors_find(const struct node *n, const struct inbound_request *r,
 	struct who who;
 
 	by[0] = '\0';
-	if (n->trust != NULL && n->settings.authors != 0 &&
+	if (n->trust != nullptr && n->settings.authors != 0 &&
 	    inbound_client(r, &who) &&
 	    line_author_is_valid((struct slice){(const uint8_t *)who.name,
 						strlen(who.name)}))
@@ -30,11 +30,11 @@ authors_find_each(const struct node *n, const struct inbound_request *r,
 	struct slice by;
 
 	if (!inbound_is_from_member(r) || n->settings.authors == 0 ||
-	    (p = inbound_header(r, AUTHORS_HEADER)) == NULL)
+	    (p = inbound_header(r, AUTHORS_HEADER)) == nullptr)
 		return true;
 	for (; count > 0; count--, p = end + 2) {
-		end = *p == '"' ? strchr(p + 1, '"') : NULL;
-		if (end == NULL || end[1] != (count > 1 ? ',' : '\0'))
+		end = *p == '"' ? strchr(p + 1, '"') : nullptr;
+		if (end == nullptr || end[1] != (count > 1 ? ',' : '\0'))
 			return false;
 		by = (struct slice){(const uint8_t *)p + 1,
 				    (size_t)(end - p - 1)};

@@ -52,7 +52,7 @@ is_kept(struct slice key)
 	       begins_with(key, slice_of(RK_KEPT_KEY));
 }
 
-/* Cut the prefix of a program off `key`. NULL: it has none. */
+/* Cut the prefix of a program off `key`. Null: it has none. */
 static const struct tree *
 cut_tree(struct slice *key)
 {
@@ -65,7 +65,7 @@ cut_tree(struct slice *key)
 		key->len -= strlen(t->prefix);
 		return t;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* The key that an entry is to have, if it waits under `key`; else `key`. */
@@ -114,7 +114,7 @@ have(const char *patterns, struct slice text, enum extent extent)
 			if (pattern_has(one, text, extent))
 				return true;
 		}
-	} while (cut_tree(&text) != NULL);
+	} while (cut_tree(&text) != nullptr);
 	return false;
 }
 
@@ -161,8 +161,9 @@ names_job(const char *patterns, struct slice key)
 	for (p = patterns; *p != '\0'; p += one.len + 1) {
 		one = (struct slice){(const uint8_t *)p, strcspn(p, "\n")};
 		if (pattern_has(one, key, EXTENT_KEY) &&
-		    (*p == KEY_RESERVED || memmem(p, one.len, KEY_FAILED,
-						  strlen(KEY_FAILED)) != NULL))
+		    (*p == KEY_RESERVED ||
+		     memmem(p, one.len, KEY_FAILED, strlen(KEY_FAILED)) !=
+			     nullptr))
 			return true;
 	}
 	return false;
@@ -177,7 +178,7 @@ rights_allow_selection(struct node *n, const char *patterns, struct slice name,
 	struct group g;
 	bool is_known;
 
-	if (key_table(n) == NULL)
+	if (key_table(n) == nullptr)
 		return error_set(err, RK_NO_LEADER, "%s",
 				 key_table_why(n, why));
 	if (!group_list_find(key_table(n), name, &g))
@@ -239,11 +240,11 @@ recall_key(struct entry_reader *reader, const struct job_name *job,
 	   char key[LIMIT_KEY_BYTES + 1], size_t *len, struct rk_error *err)
 {
 	char why[KEY_TABLE_WHY_BYTES];
-	struct bytes text = {0};
+	struct bytes text = {};
 	struct queue_record r;
 	struct line line;
 
-	if (key_table(reader->node) == NULL)
+	if (key_table(reader->node) == nullptr)
 		return error_set(err, RK_NO_LEADER, "%s",
 				 key_table_why(reader->node, why));
 	if (entry_reader_key(reader, job->group, GROUP_KEY_RECORD, job->index,
@@ -341,7 +342,7 @@ rights_allow_line(struct node *n, const char *patterns, const struct line *line,
 		  struct rk_error *err)
 {
 	enum rk_code rc = RK_DENIED;
-	struct bytes data = {0};
+	struct bytes data = {};
 	struct line original;
 
 	if (line->type != RK_ENTRY_DATA || !older_copy_has_key(line))
@@ -365,10 +366,10 @@ refuse(struct node *n, struct inbound_request *r, const struct who *client,
 	const struct tree *tree = cut_tree(&name);
 	const uint8_t *slash = memrchr(name.data, '/', name.len);
 	bool is_folder =
-		slash != NULL &&
-		(tree != NULL ? tree->has_folders
-			      : group_key_is_set_aside(key.data, key.len));
-	struct bytes hint = {0};
+		slash != nullptr &&
+		(tree != nullptr ? tree->has_folders
+				 : group_key_is_set_aside(key.data, key.len));
+	struct bytes hint = {};
 	const char *p;
 
 	if (is_folder)
@@ -378,13 +379,14 @@ refuse(struct node *n, struct inbound_request *r, const struct who *client,
 			     p == client->keys ? "its patterns are " : ",",
 			     (int)strcspn(p, "\n"), p);
 	bytes_append_char(&hint, '\0');
-	reply_problem(
-		n, r, PROBLEM_OTHER_KEYS, (const char *)hint.data,
-		"%s lacks the pattern %.*s%s%s%.*s%s",
-		client->name[0] != '\0' ? client->name : "the client",
-		(int)name.len, name.data, is_prefix || is_folder ? "*" : "",
-		tree != NULL ? ", for " : "", tree != NULL ? (int)key.len : 0,
-		key.data, tree != NULL && is_prefix ? "*" : "");
+	reply_problem(n, r, PROBLEM_OTHER_KEYS, (const char *)hint.data,
+		      "%s lacks the pattern %.*s%s%s%.*s%s",
+		      client->name[0] != '\0' ? client->name : "the client",
+		      (int)name.len, name.data,
+		      is_prefix || is_folder ? "*" : "",
+		      tree != nullptr ? ", for " : "",
+		      tree != nullptr ? (int)key.len : 0, key.data,
+		      tree != nullptr && is_prefix ? "*" : "");
 	bytes_close(&hint);
 }
 
@@ -470,7 +472,7 @@ rights_check_entry(struct node *n, struct inbound_request *r,
 	enum rk_code rc = rights_allow_line(n, patterns, line, &err);
 
 	if (rc == RK_DENIED)
-		reply_problem(n, r, PROBLEM_OTHER_KEYS, NULL,
+		reply_problem(n, r, PROBLEM_OTHER_KEYS, nullptr,
 			      "entry %" PRIu64 " has none of the client's keys",
 			      line->index);
 	else if (rc)
@@ -536,7 +538,7 @@ void
 rights_map_session(const struct inbound_request *r,
 		   char id[LIMIT_SESSION_ID + 1])
 {
-	struct bytes own = {0};
+	struct bytes own = {};
 	struct who client;
 
 	/* Without a name, it was forwarded by a member that has mapped it. */

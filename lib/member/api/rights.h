@@ -32,24 +32,25 @@ bool rights_may_read_key(const char *patterns, struct slice key);
 
 /* RK_DENIED, without a text: the client must not read this entry. Any other
  * error: this member cannot tell at present. */
-RK_CHECKED enum rk_code rights_allow_line(struct node *n, const char *patterns,
-					  const struct line *line,
-					  struct rk_error *err);
+[[nodiscard]] enum rk_code rights_allow_line(struct node *n,
+					     const char *patterns,
+					     const struct line *line,
+					     struct rk_error *err);
 
 /* Like rights_allow_line(), for the entry `index`, and for all that `group` has
  * of that job: its data, its key and its message. Only the group's record knows
  * the key of a forgotten entry; without the record, the job is denied.
  * `patterns` may be empty, which allows all. */
-RK_CHECKED enum rk_code rights_allow_job(struct entry_reader *reader,
-					 const char *patterns,
-					 const char *group, rk_index index,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code rights_allow_job(struct entry_reader *reader,
+					    const char *patterns,
+					    const char *group, rk_index index,
+					    struct rk_error *err);
 
 /* Like rights_allow_line(), for all entries that the group `name` selects. */
-RK_CHECKED enum rk_code rights_allow_selection(struct node *n,
-					       const char *patterns,
-					       struct slice name,
-					       struct rk_error *err);
+[[nodiscard]] enum rk_code rights_allow_selection(struct node *n,
+						  const char *patterns,
+						  struct slice name,
+						  struct rk_error *err);
 
 /* Whether `client`, which is limited, has this key; an empty one stands for an
  * entry without a key. If not, answer `r` with the pattern that is missing. */

@@ -21,7 +21,7 @@ void
 status_leader_handle(struct node *n, struct inbound_request *r)
 {
 	if (node_reported_leader(n) == 0)
-		reply_problem(n, r, PROBLEM_NO_LEADER, NULL,
+		reply_problem(n, r, PROBLEM_NO_LEADER, nullptr,
 			      "no leader is known");
 	else
 		reply_json(n, r, status_of_leader(n));
@@ -43,10 +43,10 @@ void
 status_handle_recent(struct node *n, struct inbound_request *r)
 {
 	const char *level = inbound_query(r, "level");
-	bool is_of_leader = level != NULL && strcmp(level, "leader") == 0;
+	bool is_of_leader = level != nullptr && strcmp(level, "leader") == 0;
 
-	if (level != NULL && !is_of_leader && strcmp(level, "stale") != 0)
-		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
+	if (level != nullptr && !is_of_leader && strcmp(level, "stale") != 0)
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, nullptr,
 			      "level=%.40s: leader or stale", level);
 	else if (is_of_leader && (!node_is_leader(n) || standing_is_outside(n)))
 		proxy_handle(n, r, reply_recent);
@@ -57,7 +57,7 @@ status_handle_recent(struct node *n, struct inbound_request *r)
 void
 status_handle_metrics(struct node *n, struct inbound_request *r)
 {
-	struct bytes body = {0};
+	struct bytes body = {};
 
 	metrics_write(n, &body);
 	reply_send(n, r, 200, "text/plain; version=0.0.4; charset=utf-8",

@@ -23,7 +23,7 @@ struct pages {
 	struct viewer *viewers; /* Clients that wait for the page. */
 	size_t count;
 	size_t cap;
-	struct census *census; /* NULL: no census is running. */
+	struct census *census; /* Null: no census is running. */
 };
 
 void
@@ -46,12 +46,12 @@ static void
 answer_all(struct node *n, const struct viewer *viewers, size_t count,
 	   const struct view *view)
 {
-	struct bytes page = {0}, policy = {0}, text = {0};
+	struct bytes page = {}, policy = {}, text = {};
 	size_t i;
 
 	for (i = 0; i < count; i++) {
 		struct inbound_request *r = viewers[i].request;
-		struct bytes body = {0};
+		struct bytes body = {};
 
 		inbound_add_header(r, "Vary", "Accept");
 		if (!viewers[i].is_browser) {
@@ -82,7 +82,7 @@ answer_all(struct node *n, const struct viewer *viewers, size_t count,
 static void
 describe_self(struct node *n, struct rk_member_status *self)
 {
-	struct bytes text = {0};
+	struct bytes text = {};
 	struct rk_error ignored;
 	json_t *root;
 
@@ -106,14 +106,14 @@ on_census(void *user)
 								RK_NO_QUORUM};
 	struct node *n = user;
 	struct pages waiting = *n->pages;
-	struct rk_cluster_status *status = NULL;
+	struct rk_cluster_status *status = nullptr;
 	struct rk_member_status self;
 	struct view view = {.self = &self,
 			    .now_ms = clock_wall_ms(),
-			    .is_encrypted = n->trust != NULL};
+			    .is_encrypted = n->trust != nullptr};
 	struct rk_error ignored;
 
-	*n->pages = (struct pages){.viewers = NULL};
+	*n->pages = (struct pages){};
 	view.status = census_result(waiting.census, &status, &ignored) ? &nobody
 								       : status;
 	census_free(waiting.census);
@@ -128,7 +128,7 @@ static void
 ask_all(struct node *n)
 {
 	struct pages *p = n->pages;
-	struct bytes own = {0};
+	struct bytes own = {};
 	size_t i;
 
 	/* Another cluster may have taken over the address of a lost member. */

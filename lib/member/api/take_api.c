@@ -57,7 +57,7 @@ has_field(const json_t *root, const char *name)
 {
 	const json_t *const value = json_object_get(root, name);
 
-	return value != NULL && !json_is_null(value);
+	return value != nullptr && !json_is_null(value);
 }
 
 static enum rk_code
@@ -121,7 +121,7 @@ static enum rk_code
 read_outcome(struct take_call *t, struct slice line, struct rk_error *err)
 {
 	struct queue_take *const take = &t->call.request.take;
-	struct queue_outcome o = {.claim = 0};
+	struct queue_outcome o = {};
 	enum rk_code rc;
 	json_t *root;
 
@@ -171,7 +171,7 @@ read_request(const struct node *n, struct take_call *t, struct rk_error *err)
 	const char *const worker = inbound_query(r, "worker");
 	uint64_t wait_ms = 0;
 
-	if (worker == NULL || strchr(worker, '/') != NULL ||
+	if (worker == nullptr || strchr(worker, '/') != nullptr ||
 	    !key_is_valid(worker, strlen(worker)))
 		return error_set(
 			err, RK_USAGE,

@@ -13,7 +13,7 @@ struct take_reply {
 	const struct queue_request *request;
 	const struct queue_lease *lease;
 	struct job_source source;
-	const struct job_range *first; /* Of the claim; NULL: there is none. */
+	const struct job_range *first; /* Of the claim; null: there is none. */
 	uint64_t now_ms;
 	struct bytes body;
 	struct who client;
@@ -21,17 +21,17 @@ struct take_reply {
 	rk_index denied;             /* A job that the client may not read. */
 };
 
-/* The worker's first range from `from` on; or NULL. */
+/* The worker's first range from `from` on; or null. */
 static const struct job_range *
 next_range(const struct take_reply *t, const struct job_range *from)
 {
 	const struct queue_head *const h = t->source.view.head;
 
-	for (; from != NULL && from < h->ranges + h->range_count; from++) {
+	for (; from != nullptr && from < h->ranges + h->range_count; from++) {
 		if (from->worker == t->lease->index)
 			return from;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* The first entry of [from, to] that the group selects; or 0. */
@@ -57,8 +57,8 @@ put_ranges(struct take_reply *t)
 	const struct job_range *r;
 
 	json_put_open(out, "ranges", '[');
-	for (r = t->first; r != NULL; r = next_range(t, r + 1)) {
-		json_put_open(out, NULL, '{');
+	for (r = t->first; r != nullptr; r = next_range(t, r + 1)) {
+		json_put_open(out, nullptr, '{');
 		json_put_u64(out, "index", r->first);
 		json_put_u64(out, "last", r->last);
 		json_put_u64(out, "failed", r->counts.failed);
@@ -68,9 +68,9 @@ put_ranges(struct take_reply *t)
 	}
 	bytes_append_char(out, ']');
 	json_put_open(out, "cancel", '[');
-	for (r = t->first; r != NULL; r = next_range(t, r + 1)) {
+	for (r = t->first; r != nullptr; r = next_range(t, r + 1)) {
 		if (r->is_cancelled)
-			json_put_u64(out, NULL, r->first);
+			json_put_u64(out, nullptr, r->first);
 	}
 	bytes_append_char(out, ']');
 }
@@ -82,7 +82,7 @@ pause_ms(const struct take_reply *t)
 	const struct job_range *const r = t->first;
 	uint64_t most_ms;
 
-	if (r == NULL || r->since_ms <= t->now_ms || r->counts.failed == 0)
+	if (r == nullptr || r->since_ms <= t->now_ms || r->counts.failed == 0)
 		return 0;
 	most_ms = failure_pause_ms(r->counts.failed);
 	return r->since_ms - t->now_ms < most_ms ? r->since_ms - t->now_ms
@@ -108,7 +108,7 @@ put_job(struct take_reply *t, rk_index job)
 static void
 put_jobs(struct take_reply *t)
 {
-	for (const struct job_range *r = t->first; r != NULL;
+	for (const struct job_range *r = t->first; r != nullptr;
 	     r = next_range(t, r + 1)) {
 		rk_index job = r->is_cancelled ? 0 : r->first;
 
@@ -146,12 +146,12 @@ put_ending(struct take_reply *t, rk_index job)
 	const struct job_range *const r = queue_head_find(v->head, job);
 	const struct job_row *const row = job_rows_find(v->rows, job);
 	const enum job_state state = queue_view_state(v, job);
-	struct job_counts counts = {.failed = 0};
+	struct job_counts counts = {};
 	struct bytes *const out = &t->body;
 
-	if (r != NULL || row != NULL)
-		counts = r != NULL ? r->counts : row->counts;
-	json_put_open(out, NULL, '{');
+	if (r != nullptr || row != nullptr)
+		counts = r != nullptr ? r->counts : row->counts;
+	json_put_open(out, nullptr, '{');
 	json_put_u64(out, "index", job);
 	json_put_word(out, "state", queue_view_state_name(state));
 	json_put_u64(out, "tries", counts.failed);
@@ -181,7 +181,7 @@ put_endings(struct take_reply *t)
 				t->source.view.rows, job + 1, ROW_ANY);
 
 			put_ending(t, job);
-			job = row != NULL ? row->job : 0;
+			job = row != nullptr ? row->job : 0;
 		}
 	}
 	bytes_append_char(&t->body, ']');
@@ -196,14 +196,14 @@ put_first_line(struct take_reply *t)
 	struct bytes *const out = &t->body;
 
 	bytes_append_char(out, '{');
-	json_put_u64(out, "claim", t->first != NULL ? t->first->claim : 0);
+	json_put_u64(out, "claim", t->first != nullptr ? t->first->claim : 0);
 	put_ranges(t);
 	json_put_u64(out, "pause_ms", pause_ms(t));
 	json_put_bool(out, "paused", v->is_paused);
 	json_put_bool(out, "drained", queue_view_is_drained(v));
 	json_put_bool(
 		out, "sound",
-		t->lease != NULL &&
+		t->lease != nullptr &&
 			queue_view_has_other(v, v->head, t->lease->team, true));
 	json_put_u64(out, "failed_after", v->head->failed_after);
 	put_endings(t);
@@ -219,7 +219,7 @@ first_lost(const struct queue_view *v)
 	const struct job_row *const row = queue_view_lost_row(v, 0);
 	const rk_index first = queue_head_first(v->head);
 
-	return row != NULL && row->job < first ? row->job : first;
+	return row != nullptr && row->job < first ? row->job : first;
 }
 
 /* Refuse a worker that wants jobs, and cannot get any. False: it can. */
@@ -229,7 +229,7 @@ refuse_idle(struct node *n, const struct queue_call *c,
 {
 	const struct queue_view *const v = &t->source.view;
 
-	if (t->first != NULL || c->request.take.most == 0 || v->is_paused)
+	if (t->first != nullptr || c->request.take.most == 0 || v->is_paused)
 		return false;
 	if (queue_view_is_lost(v) && !t->lease->skips) {
 		reply_problem(
@@ -285,9 +285,9 @@ take_reply_send(struct node *n, const struct queue_call *c)
 	}
 	if (!rc)
 		t.lease = queue_view_lease(&t.source.view, take->lease);
-	if (t.lease != NULL)
+	if (t.lease != nullptr)
 		t.first = next_range(&t, t.source.view.head->ranges);
-	if (rc || (t.lease == NULL && (!take->leaves || take->lease == 0)))
+	if (rc || (t.lease == nullptr && (!take->leaves || take->lease == 0)))
 		reply_problem(n, c->http, PROBLEM_CONDITION, "join again",
 			      "the worker %s has lost its lease",
 			      c->request.worker);

@@ -46,8 +46,8 @@ wait_order_read(const struct inbound_request *r, uint64_t *ticket,
 {
 	const char *text = inbound_query(r, "ticket");
 
-	*ticket = text != NULL ? TICKET_NEW : 0;
-	if (text == NULL || strcmp(text, "new") == 0 ||
+	*ticket = text != nullptr ? TICKET_NEW : 0;
+	if (text == nullptr || strcmp(text, "new") == 0 ||
 	    (bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, ticket) &&
 	     *ticket != 0))
 		return RK_OK;
@@ -63,9 +63,9 @@ line_of(struct tickets *all, const char *key)
 	struct ticket_line **link =
 		&all->lines[hash_bytes(key, strlen(key)) % BUCKETS];
 
-	while (*link != NULL && strcmp((*link)->key, key) != 0)
+	while (*link != nullptr && strcmp((*link)->key, key) != 0)
 		link = &(*link)->next;
-	if (*link == NULL) {
+	if (*link == nullptr) {
 		*link = mem_alloc(1, sizeof **link);
 		(*link)->link = link;
 		memcpy((*link)->key, key, strlen(key) + 1);
@@ -78,15 +78,15 @@ wait_order_enter(struct node *n, struct ticket_holder *p, const char *key)
 {
 	struct ticket_line *line;
 
-	if (p->line != NULL)
+	if (p->line != nullptr)
 		return;
 	p->line = line = line_of(n->tickets, key);
 	p->before = line->last;
-	while (p->before != NULL && p->before->ticket > p->ticket)
+	while (p->before != nullptr && p->before->ticket > p->ticket)
 		p->before = p->before->before;
-	p->after = p->before != NULL ? p->before->after : line->first;
-	*(p->before != NULL ? &p->before->after : &line->first) = p;
-	*(p->after != NULL ? &p->after->before : &line->last) = p;
+	p->after = p->before != nullptr ? p->before->after : line->first;
+	*(p->before != nullptr ? &p->before->after : &line->first) = p;
+	*(p->after != nullptr ? &p->after->before : &line->last) = p;
 	line->length++;
 }
 
@@ -95,15 +95,15 @@ wait_order_leave(struct ticket_holder *p)
 {
 	struct ticket_line *line = p->line;
 
-	if (line == NULL)
+	if (line == nullptr)
 		return;
-	*(p->before != NULL ? &p->before->after : &line->first) = p->after;
-	*(p->after != NULL ? &p->after->before : &line->last) = p->before;
-	p->line = NULL;
+	*(p->before != nullptr ? &p->before->after : &line->first) = p->after;
+	*(p->after != nullptr ? &p->after->before : &line->last) = p->before;
+	p->line = nullptr;
 	if (--line->length > 0)
 		return;
 	*line->link = line->next;
-	if (line->next != NULL)
+	if (line->next != nullptr)
 		line->next->link = line->link;
 	mem_free(line);
 }

@@ -24,8 +24,9 @@ void wait_order_open(struct node *n);
 void wait_order_close(struct node *n); /* After all have left their lines. */
 
 /* Read the parameter `ticket`; 0: there is none. RK_USAGE: it is not valid. */
-RK_CHECKED enum rk_code wait_order_read(const struct inbound_request *r,
-					uint64_t *ticket, struct rk_error *err);
+[[nodiscard]] enum rk_code wait_order_read(const struct inbound_request *r,
+					   uint64_t *ticket,
+					   struct rk_error *err);
 
 /* Initialize `ticket` and `request`, and the others with zeros. */
 struct ticket_holder {

@@ -6,8 +6,8 @@
 static void
 push(struct waiter_queue *q, struct waiter *w)
 {
-	w->next = NULL;
-	*(q->head != NULL ? q->tail : &q->head) = w;
+	w->next = nullptr;
+	*(q->head != nullptr ? q->tail : &q->head) = w;
 	q->tail = &w->next;
 }
 
@@ -17,7 +17,7 @@ take(struct waiter_queue *q, struct waiter **link)
 	struct waiter *w = *link;
 
 	*link = w->next;
-	if (w->next == NULL)
+	if (w->next == nullptr)
 		q->tail = link;
 	return w;
 }
@@ -55,7 +55,7 @@ static void
 drop(struct node *n, struct waiter *w)
 {
 	n->schedule.waiter_count--;
-	if (w->type->free != NULL)
+	if (w->type->free != nullptr)
 		w->type->free(n, w);
 	else
 		mem_free(w);
@@ -74,7 +74,7 @@ advance_waiting(struct node *n, struct waiter_list *list)
 {
 	struct waiter **link = &list->waiting.head, *w;
 
-	while ((w = *link) != NULL) {
+	while ((w = *link) != nullptr) {
 		if (step(n, w)) {
 			drop(n, take(&list->waiting, link));
 		} else if (w->is_working) {
@@ -93,16 +93,17 @@ static void
 advance_working(struct node *n, struct waiter_list *list)
 {
 	struct waiter_queue *q = &list->working;
-	const struct waiter *first_again = NULL;
+	const struct waiter *first_again = nullptr;
 	struct waiter *w;
 
-	while (q->head != first_again && q->head != NULL && !list->is_spent) {
+	while (q->head != first_again && q->head != nullptr &&
+	       !list->is_spent) {
 		w = take(q, &q->head);
 		if (step(n, w)) {
 			drop(n, w);
 		} else if (w->is_working) {
 			push(q, w);
-			first_again = first_again != NULL ? first_again : w;
+			first_again = first_again != nullptr ? first_again : w;
 		} else {
 			push(&list->waiting, w);
 		}
@@ -116,13 +117,13 @@ waiter_list_advance(struct node *n, struct waiter_list *list)
 	bool was_spent;
 
 	list->is_spent = false;
-	if (list->waiting.head == NULL && list->working.head == NULL)
+	if (list->waiting.head == nullptr && list->working.head == nullptr)
 		return;
 	list->portion = budget_portion(&n->budget);
 	advance_waiting(n, list);
 	was_spent = list->is_spent;
 	list->is_spent = false;
-	if (list->working.head != NULL) {
+	if (list->working.head != nullptr) {
 		list->portion = budget_portion(&n->budget);
 		advance_working(n, list);
 	}
@@ -135,11 +136,11 @@ waiter_list_deadline_ms(const struct node *n, const struct waiter_list *list)
 	const struct waiter *w;
 	uint64_t first_ms = 0;
 
-	if (list->is_spent || list->working.head != NULL)
+	if (list->is_spent || list->working.head != nullptr)
 		return n->now_ms;
-	for (w = list->waiting.head; w != NULL; w = w->next)
+	for (w = list->waiting.head; w != nullptr; w = w->next)
 		first_ms = deadline_min(first_ms,
-					w->type->deadline_ms != NULL
+					w->type->deadline_ms != nullptr
 						? w->type->deadline_ms(n, w)
 						: w->until_ms);
 	return first_ms;
@@ -148,9 +149,9 @@ waiter_list_deadline_ms(const struct node *n, const struct waiter_list *list)
 void
 waiter_list_close(struct node *n, struct waiter_list *list)
 {
-	while (list->waiting.head != NULL)
+	while (list->waiting.head != nullptr)
 		drop(n, take(&list->waiting, &list->waiting.head));
-	while (list->working.head != NULL)
+	while (list->working.head != nullptr)
 		drop(n, take(&list->working, &list->working.head));
 }
 

@@ -22,10 +22,10 @@ struct waiter;
 struct waiter_type {
 	/* Do the next step. True: the waiter is done, and is freed. */
 	bool (*advance)(struct node *n, struct waiter *w);
-	/* When `advance` is due even if nothing happens; 0: never. NULL: at
+	/* When `advance` is due even if nothing happens; 0: never. Null: at
 	 * w->until_ms. */
 	uint64_t (*deadline_ms)(const struct node *n, const struct waiter *w);
-	/* Free the waiter without a reply. NULL: mem_free(). */
+	/* Free the waiter without a reply. Null: mem_free(). */
 	void (*free)(struct node *n, struct waiter *w);
 };
 

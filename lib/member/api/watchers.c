@@ -246,11 +246,11 @@ watchers_add(struct node *n, struct inbound_request *r,
 	f->kind = kind;
 	if (f->kind != FOLLOW_TO_END)
 		peers_watcher_came(n);
-	f->waits = inbound_header(r, "Raft-Wait-Ms") == NULL;
+	f->waits = inbound_header(r, "Raft-Wait-Ms") == nullptr;
 	f->begun_ms = n->now_ms;
 	if (f->kind != FOLLOW_TO_END)
 		f->ping_every_ms = PING_MS;
-	else if (!f->reader.raw && inbound_header(r, "Raft-Wait-Ms") != NULL)
+	else if (!f->reader.raw && inbound_header(r, "Raft-Wait-Ms") != nullptr)
 		f->ping_every_ms = SEARCH_PING_MS;
 	f->ping_ms = n->now_ms + f->ping_every_ms;
 	/* The search may take longer than the client waits for a first byte. */
@@ -260,7 +260,8 @@ watchers_add(struct node *n, struct inbound_request *r,
 	f->next = n->watchers->first;
 	n->watchers->first = f;
 	n->watchers->due_ms = 0;
-	f->marks_end = !f->reader.raw && inbound_header(r, HEADER_END) != NULL;
+	f->marks_end =
+		!f->reader.raw && inbound_header(r, HEADER_END) != nullptr;
 	f->tells = !f->reader.raw && inbound_switch(r, "positions");
 	if (f->marks_end)
 		inbound_add_header(r, HEADER_END, "1");
@@ -278,7 +279,7 @@ watcher_tick(const struct node *n, struct watcher *f)
 	bool ping = f->ping_every_ms != 0 && n->now_ms >= f->ping_ms;
 	bool lost = is_lost(n, f);
 
-	if (f->stream == NULL || (!f->has_more && !ping && !lost))
+	if (f->stream == nullptr || (!f->has_more && !ping && !lost))
 		return;
 	f->has_more = false;
 	f->ping_due |= ping;
@@ -294,8 +295,8 @@ watchers_applied(struct node *n)
 {
 	struct watcher *f;
 
-	for (f = n->watchers->first; f != NULL; f = f->next) {
-		if (f->stream != NULL)
+	for (f = n->watchers->first; f != nullptr; f = f->next) {
+		if (f->stream != nullptr)
 			inbound_wake(f->stream);
 	}
 }
@@ -321,12 +322,12 @@ watchers_tick(struct node *n)
 	 * another leader for a long time. */
 	if (heard_ms > all->heard_ms)
 		all->heard_ms = heard_ms;
-	if (all->first == NULL ||
+	if (all->first == nullptr ||
 	    (n->now_ms < all->due_ms && !standing_is_outside(n) &&
 	     !stall_is_found(n)))
 		return;
 	all->due_ms = UINT64_MAX;
-	for (f = all->first; f != NULL; f = f->next) {
+	for (f = all->first; f != nullptr; f = f->next) {
 		watcher_tick(n, f);
 		at = due_ms(n, f);
 		if (at < all->due_ms)
@@ -339,7 +340,7 @@ watchers_deadline_ms(const struct node *n)
 {
 	const struct watchers *all = n->watchers;
 
-	if (all->first == NULL)
+	if (all->first == nullptr)
 		return 0;
 	return all->due_ms != 0 ? all->due_ms : n->now_ms;
 }

@@ -67,7 +67,7 @@ read_host(const struct inbound_request *r, char host[HOLDER_HOST_BYTES + 1])
 	const char *const given = inbound_query(r, "host");
 
 	snprintf(host, HOLDER_HOST_BYTES + 1, "%s",
-		 given != NULL && given[0] != '\0' ? given : "unnamed");
+		 given != nullptr && given[0] != '\0' ? given : "unnamed");
 	for (char *c = host; *c != '\0'; c++) {
 		if (*c <= ' ' || *c > '~' || *c == '/' || *c == '*')
 			*c = '_';
@@ -82,7 +82,7 @@ read_lease(const struct inbound_request *r, struct queue_join *j,
 	struct queue_lease *const l = &j->lease;
 
 	read_host(r, l->host);
-	team = team != NULL ? team : l->host;
+	team = team != nullptr ? team : l->host;
 	l->team = hash_bytes(team, strlen(team));
 	l->skips = inbound_switch(r, "skip");
 	j->ttl_ms = TTL_DEFAULT_MS;
@@ -105,15 +105,16 @@ read_wish(const struct inbound_request *r, struct group_wish *wish,
 	const char *const key = inbound_query(r, "key");
 	const char *const from = inbound_query(r, "from");
 
-	if (key != NULL && key_pattern_read(keys, key, err))
+	if (key != nullptr && key_pattern_read(keys, key, err))
 		return err->code;
 	selection_text_format(wish->selection, sizeof wish->selection, key);
 	wish->new_key = inbound_switch(r, "new_key");
-	if (from != NULL && strcmp(from, "now") == 0)
+	if (from != nullptr && strcmp(from, "now") == 0)
 		wish->from = GROUP_FROM_NOW;
-	else if (from != NULL && (!bytes_parse_u64(from, strlen(from),
-						   LIMIT_NUMBER, &wish->from) ||
-				  wish->from == 0))
+	else if (from != nullptr &&
+		 (!bytes_parse_u64(from, strlen(from), LIMIT_NUMBER,
+				   &wish->from) ||
+		  wish->from == 0))
 		return error_set(err, RK_USAGE, "from=%.40s: an index, or now",
 				 from);
 	return RK_OK;
@@ -146,7 +147,7 @@ check_keys(struct node *n, struct inbound_request *r,
 	inbound_client(r, &client);
 	if (client.keys[0] == '\0')
 		return true;
-	return inbound_query(r, "key") != NULL
+	return inbound_query(r, "key") != nullptr
 		       ? rights_check_pattern(n, r, &client, keys, true)
 		       : rights_check_key(n, r, &client, slice_of(""));
 }
@@ -159,7 +160,7 @@ put_reply(const struct node *n, const struct join_call *j,
 {
 	const char *const name = j->call.request.worker;
 	char key[JOB_KEY_BYTES];
-	struct bytes condition = {.data = NULL};
+	struct bytes condition = {};
 
 	job_key_of_lease(key, j->call.group, name);
 	bytes_printf(&condition, "%s=%" PRIu64, key, fencing_number(n, lease));
@@ -179,8 +180,8 @@ put_reply(const struct node *n, const struct join_call *j,
 static bool
 answer(struct node *n, struct queue_call *c)
 {
-	struct key_entry lease = {.index = 0};
-	struct bytes body = {.data = NULL};
+	struct key_entry lease = {};
+	struct bytes body = {};
 	char key[JOB_KEY_BYTES];
 	struct job_source s;
 	struct rk_error err;
@@ -209,8 +210,8 @@ void
 worker_join_handle(struct node *n, struct inbound_request *r)
 {
 	/* A second lease would only expire. */
-	static const struct queue_route route = {worker_join_handle, answer,
-						 NULL, .is_repeatable = true};
+	static const struct queue_route route = {
+		worker_join_handle, answer, nullptr, .is_repeatable = true};
 	struct join_call j = {.call = {.route = &route, .http = r}};
 	struct join_call *held;
 	struct key_pattern keys;

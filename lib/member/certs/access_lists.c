@@ -89,7 +89,7 @@ struct exchanges {
 const char *
 access_lists_error(const struct node *n)
 {
-	return n->exchanges->error[0] != '\0' ? n->exchanges->error : NULL;
+	return n->exchanges->error[0] != '\0' ? n->exchanges->error : nullptr;
 }
 
 void
@@ -152,9 +152,9 @@ store_and_load(struct lists_job *j, const struct lists *fresh)
 	}
 	r->has_tried = true;
 	r->load.reads_files = !r->error.code;
-	r->load.lists = lists_are_empty(fresh) ? NULL : fresh;
+	r->load.lists = lists_are_empty(fresh) ? nullptr : fresh;
 	j->node->duties->load_trust(j->node, &r->load);
-	r->load.lists = NULL;
+	r->load.lists = nullptr;
 }
 
 /* Whether the authority has signed `list`, and it has all facts of the list of
@@ -170,8 +170,8 @@ is_successor(const struct trust *t, enum list_kind kind,
 	       trust_has_signed(t, kind, list) &&
 	       /* The member could not start with a wrong line. */
 	       (kind != LIST_TOKENS ||
-		trust_list_tokens(list, TLS_TOKENS, NULL, NULL, &ignored) ==
-			RK_OK);
+		trust_list_tokens(list, TLS_TOKENS, nullptr, nullptr,
+				  &ignored) == RK_OK);
 }
 
 /* Use those lists that are successors of this member's. It fails if they, or
@@ -181,7 +181,7 @@ accept_lists(struct lists_job *j, const struct lists *l)
 {
 	struct lists_result *r = &j->result;
 	const struct trust *t = r->load.old;
-	struct lists fresh = {0};
+	struct lists fresh = {};
 	enum list_kind kind;
 
 	for (kind = 0; kind < LIST_KINDS; kind++) {
@@ -193,9 +193,9 @@ accept_lists(struct lists_job *j, const struct lists *l)
 		store_and_load(j, &fresh);
 	if (r->error.code)
 		return;
-	if (r->load.trust != NULL)
+	if (r->load.trust != nullptr)
 		t = r->load.trust;
-	if (j->request != NULL)
+	if (j->request != nullptr)
 		lists_encode(&r->reply, trust_lists(t));
 	else
 		r->is_incomplete = !lists_cover(trust_lists(t), l);
@@ -206,10 +206,10 @@ run_job(struct job *job)
 {
 	struct lists_job *j = (struct lists_job *)job;
 	const struct node_settings *s = &j->node->settings;
-	struct lists l = {0};
+	struct lists l = {};
 	struct rk_error err;
 
-	if (j->request == NULL && j->exchange == NULL) {
+	if (j->request == nullptr && j->exchange == nullptr) {
 		store_and_load(j, &l);
 	} else if (lists_decode(j->json, &l, &err)) {
 		j->result.is_malformed = true;
@@ -287,11 +287,11 @@ use_result(struct node *n, struct lists_job *j)
 
 	if (r->has_tried)
 		use_stored(n, r);
-	if (j->exchange != NULL)
+	if (j->exchange != nullptr)
 		end_exchange(j->exchange, r);
-	else if (j->request != NULL && !r->error.code)
+	else if (j->request != nullptr && !r->error.code)
 		reply_send_long(n, j->request, "application/json", &r->reply);
-	else if (j->request != NULL)
+	else if (j->request != nullptr)
 		reply_error(n, j->request,
 			    r->is_malformed ? PROBLEM_BAD_REQUEST
 					    : PROBLEM_INTERNAL,
@@ -320,7 +320,7 @@ end_job(struct node *n)
 
 	if (is_current)
 		use_result(n, j);
-	if (r->load.trust != NULL)
+	if (r->load.trust != nullptr)
 		trust_files_free(&r->load.files);
 	trust_unref(r->load.trust);
 	trust_unref(r->load.old);
@@ -346,7 +346,7 @@ run_jobs(struct node *n)
 {
 	struct lists_job *j;
 
-	while ((j = n->exchanges->jobs) != NULL && !n->ending.is_closing) {
+	while ((j = n->exchanges->jobs) != nullptr && !n->ending.is_closing) {
 		j->has_unstored = has_unstored(n);
 		j->result = (struct lists_result){
 			.load = {.old = trust_ref(n->trust),
@@ -357,10 +357,10 @@ run_jobs(struct node *n)
 		run_job(&j->job);
 		end_job(n);
 	}
-	while ((j = n->exchanges->jobs) != NULL) {
-		if (j->request != NULL)
+	while ((j = n->exchanges->jobs) != nullptr) {
+		if (j->request != nullptr)
 			reply_problem(n, j->request, PROBLEM_SHUTTING_DOWN,
-				      NULL, "this member is shutting down");
+				      nullptr, "this member is shutting down");
 		drop_job(n->exchanges);
 	}
 }
@@ -379,7 +379,7 @@ add_job(struct node *n, struct lists_job job)
 {
 	struct lists_job **link = &n->exchanges->jobs;
 
-	while (*link != NULL)
+	while (*link != nullptr)
 		link = &(*link)->next;
 	job.job = (struct job){.run = run_job, .done = done_job};
 	job.node = n;
@@ -394,8 +394,8 @@ store_again(struct node *n)
 	if (!has_unstored(n))
 		n->exchanges->error[0] = '\0';
 	else if (n->now_ms >= n->exchanges->store_ms &&
-		 n->exchanges->jobs == NULL)
-		add_job(n, (struct lists_job){.request = NULL});
+		 n->exchanges->jobs == nullptr)
+		add_job(n, (struct lists_job){});
 }
 
 /* ---- requests ---- */
@@ -404,10 +404,10 @@ store_again(struct node *n)
 static bool
 check_has_trust(struct node *n, struct inbound_request *r)
 {
-	if (n->trust == NULL)
-		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL,
+	if (n->trust == nullptr)
+		reply_problem(n, r, PROBLEM_NOT_FOUND, nullptr,
 			      "this member has no certificates");
-	return n->trust != NULL;
+	return n->trust != nullptr;
 }
 
 void
@@ -422,7 +422,7 @@ void
 access_revoked_handle(struct node *n, struct inbound_request *r)
 {
 	const struct bytes *list;
-	struct bytes body = {0};
+	struct bytes body = {};
 
 	if (!check_has_trust(n, r))
 		return;
@@ -482,7 +482,7 @@ on_answer(void *user, struct outbound_call *call,
 static void
 ask(struct node *n, struct exchange *x, const char *url)
 {
-	struct bytes json = {0};
+	struct bytes json = {};
 	struct payload *body;
 
 	lists_encode(&json, trust_lists(n->trust));
@@ -508,7 +508,7 @@ access_lists_are_withheld(const struct node *n)
 {
 	size_t refused = 0, answered = 0, i;
 
-	if (n->trust == NULL || node_reported_leader(n) != 0)
+	if (n->trust == nullptr || node_reported_leader(n) != 0)
 		return false;
 	for (i = 0; i < n->addresses.count; i++) {
 		const struct exchange *x = &n->exchanges->with[i];
@@ -549,7 +549,7 @@ access_lists_tick(struct node *n)
 	struct portion portion;
 	size_t i;
 
-	if (n->trust == NULL)
+	if (n->trust == nullptr)
 		return;
 	portion = budget_portion(&n->budget);
 	store_again(n);

@@ -22,7 +22,7 @@ void access_lists_open(struct node *n);
 void access_lists_close(struct node *n);
 void access_lists_tick(struct node *n);
 
-/* Why the lists in use are not stored; NULL: they are. */
+/* Why the lists in use are not stored; null: they are. */
 const char *access_lists_error(const struct node *n);
 
 /* Whether the other members refuse this member's certificate, so that it cannot

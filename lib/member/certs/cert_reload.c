@@ -99,7 +99,7 @@ take_answer(const struct node *n, const struct outbound_reply *reply,
 	if (reply->outcome != OUTBOUND_OK)
 		return error_set(err, RK_UNREACHABLE, "%s", reply->why);
 	if (reply->status != 200) {
-		problem_decode(reply->status, reply->body, err, NULL);
+		problem_decode(reply->status, reply->body, err, nullptr);
 		return err->code;
 	}
 	if (json_read(reply->body, LISTS_BYTES, &body, err))
@@ -138,8 +138,8 @@ ask(struct node *n, const char *url, const struct bytes *cert,
     const struct bytes *request)
 {
 	static const char *const headers[] = {"Content-Type: application/json",
-					      NULL};
-	struct bytes body = {0};
+					      nullptr};
+	struct bytes body = {};
 
 	json_write_steal(&body, json_pack("{s:o, s:s#}", "cert",
 					  json_text_n(cert->data, cert->len),
@@ -175,7 +175,7 @@ renew_alone(const struct node *n, struct rk_error *err)
 {
 	struct cert_spec spec = {
 		.who = who_member(trust_own(n->trust)->member)};
-	struct bytes old = {0}, request = {0}, cert = {0};
+	struct bytes old = {}, request = {}, cert = {};
 	enum rk_code rc;
 
 	if (!is_ours(n))
@@ -198,7 +198,7 @@ renew_alone(const struct node *n, struct rk_error *err)
 static void
 ask_all(struct node *n)
 {
-	struct bytes cert = {0}, request = {0};
+	struct bytes cert = {}, request = {};
 	struct rk_error err;
 	size_t i;
 
@@ -267,7 +267,7 @@ cert_renewal_tick(struct node *n)
 	struct rk_error err;
 	char time[25];
 
-	if (n->trust == NULL || !is_ours(n))
+	if (n->trust == nullptr || !is_ours(n))
 		return;
 	take_back_future(n);
 	if (n->now_ms < n->renewal->renew_ms)
@@ -312,7 +312,7 @@ refuse_pipes(const struct tls_files *files, struct rk_error *err)
 	size_t i;
 
 	for (i = 0; i < LEN(paths); i++) {
-		if (paths[i] != NULL && stat(paths[i], &file) == 0 &&
+		if (paths[i] != nullptr && stat(paths[i], &file) == 0 &&
 		    S_ISFIFO(file.st_mode))
 			return error_set(
 				err, RK_USAGE,
@@ -356,7 +356,7 @@ read_files(const struct node *n, rk_id id, bool has_revoked,
 		else
 			return RK_OK;
 		trust_unref(*trust);
-		*trust = NULL;
+		*trust = nullptr;
 	}
 	trust_files_free(files);
 	return err->code;
@@ -419,17 +419,17 @@ cert_reload_open(struct node *n, const struct rk_member *member,
 	    renew_alone(n, &ignored) == RK_OK) {
 		trust_files_free(&files);
 		trust_unref(n->trust);
-		n->trust = NULL;
+		n->trust = nullptr;
 		rc = read_files(n, member->id, false, &files, &n->trust, err);
 	}
 	if (rc)
 		return rc;
-	if (trust_own_fault(n->trust) != NULL) {
+	if (trust_own_fault(n->trust) != nullptr) {
 		rc = refuse_own(n, &files, err);
 		trust_files_free(&files);
 		return rc;
 	}
-	cert_reloads(n)->has_revoked = trust_files_revoked(&files) != NULL;
+	cert_reloads(n)->has_revoked = trust_files_revoked(&files) != nullptr;
 	hold(n, &files);
 	outbound_use_tls(n->out, &files,
 			 member->insecure && s->require_tls == 0);
@@ -461,7 +461,7 @@ replace_trust(struct node *n, struct trust *trust, struct tls_files *files)
 	hold(n, files);
 	outbound_renew_tls(n->out, files);
 	inbound_set_trust(n->in, trust);
-	if (trust_own_fault(trust) != NULL)
+	if (trust_own_fault(trust) != nullptr)
 		trace_line(n->trace, TRACE_WARNING,
 			   "others do not accept this member: %s",
 			   trust_own_fault(trust));
@@ -483,7 +483,7 @@ cert_reload_load(const struct node *n, struct trust_load *l)
 	}
 	if (l->reads_files)
 		l->error = err;
-	if (l->lists == NULL)
+	if (l->lists == nullptr)
 		return;
 	rc = trust_files_find(s->tls, s->tls_authority, s->tls_cert, s->tls_key,
 			      false, &l->files, &err);
@@ -502,11 +502,11 @@ cert_reload_use(struct node *n, struct trust_load *l)
 	if (was_read) {
 		cert_reloads(n)->error[0] = '\0';
 		cert_reloads(n)->has_revoked =
-			trust_files_revoked(&l->files) != NULL;
+			trust_files_revoked(&l->files) != nullptr;
 	}
-	if (l->trust != NULL)
+	if (l->trust != nullptr)
 		replace_trust(n, l->trust, &l->files);
-	l->trust = NULL;
+	l->trust = nullptr;
 	if (was_read)
 		trace_line(n->trace, TRACE_INFO, "read the certificates again");
 }
@@ -518,7 +518,7 @@ cert_reload_now(struct node *n, struct rk_error *err)
 			       .has_revoked = cert_reloads(n)->has_revoked,
 			       .reads_files = true};
 
-	if (n->trust == NULL)
+	if (n->trust == nullptr)
 		return RK_OK;
 	cert_reload_load(n, &l);
 	cert_reload_use(n, &l);

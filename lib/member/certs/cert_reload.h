@@ -7,9 +7,9 @@
 
 /* Read the files that the settings name, if any, and encrypt all calls to other
  * members. Members without TLS get clear text, if it is allowed. */
-RK_CHECKED enum rk_code cert_reload_open(struct node *n,
-					 const struct rk_member *member,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code cert_reload_open(struct node *n,
+					    const struct rk_member *member,
+					    struct rk_error *err);
 
 /* Read the files again. If one of them is wrong or cannot be read, the previous
  * files stay in effect, including their revocations, and the member reports the

@@ -145,7 +145,7 @@ take_look(struct node *n, void *job, struct rk_error *err)
 	c->is_looking = false;
 	c->can_sign = l->can_sign;
 	n->is_by_setup = l->is_by_setup;
-	if (l->issued.certs != NULL || err->code) {
+	if (l->issued.certs != nullptr || err->code) {
 		mem_free(c->last.issued.certs);
 		c->last = *l;
 	}
@@ -203,7 +203,7 @@ cert_warnings_tick(struct node *n)
 	struct certificates *c = n->certificates;
 	struct look l = {.dir = n->settings.tls};
 
-	if (n->trust == NULL || c->is_looking)
+	if (n->trust == nullptr || c->is_looking)
 		return;
 	/* There may be new revocations. */
 	if (c->trust_count != c->reloads.count) {
@@ -250,12 +250,12 @@ cert_warnings_note_renewed(struct node *n, const char *name, int64_t until_s)
 	}
 }
 
-/* The record of this certificate, or a new one; NULL if there is no room. */
+/* The record of this certificate, or a new one; null if there is no room. */
 static struct used_cert *
 find_used(struct node *n, const char *name, struct validity v)
 {
 	struct certificates *c = n->certificates;
-	struct used_cert *free = NULL;
+	struct used_cert *free = nullptr;
 	size_t i;
 
 	for (i = 0; i < c->used_count; i++) {
@@ -267,9 +267,9 @@ find_used(struct node *n, const char *name, struct validity v)
 		if (!is_in_use(n, u))
 			free = u;
 	}
-	if (free == NULL && c->used_count == ENDING_MOST)
-		return NULL;
-	if (free == NULL) {
+	if (free == nullptr && c->used_count == ENDING_MOST)
+		return nullptr;
+	if (free == nullptr) {
 		c->used = mem_grow(c->used, &c->used_cap, c->used_count + 1,
 				   sizeof *c->used);
 		free = &c->used[c->used_count++];
@@ -286,10 +286,10 @@ cert_warnings_note(struct node *n, const struct inbound_request *r)
 	const char *name = inbound_certified(r, &v);
 	struct used_cert *u;
 
-	if (name == NULL)
+	if (name == nullptr)
 		return;
 	cert_warnings_note_renewed(n, name, v.until_s - 1);
-	if (!ends_soon(v, now_s()) || (u = find_used(n, name, v)) == NULL)
+	if (!ends_soon(v, now_s()) || (u = find_used(n, name, v)) == nullptr)
 		return;
 	/* A request that was on its way does not count. */
 	u->is_left_behind |= u->has_successor && n->now_ms > u->used_ms + 5000;
@@ -386,13 +386,13 @@ cert_fault(const struct node *n)
 
 	if (c->name_fault[0] != '\0')
 		return c->name_fault;
-	return c->key_fault[0] != '\0' ? c->key_fault : NULL;
+	return c->key_fault[0] != '\0' ? c->key_fault : nullptr;
 }
 
 bool
 cert_warning(const struct node *n, char text[CERTIFICATES_TEXT_BYTES])
 {
-	struct bytes out = {0};
+	struct bytes out = {};
 
 	warn_of_own(n, &out);
 	if (out.len == 0)

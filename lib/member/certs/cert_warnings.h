@@ -47,7 +47,7 @@ struct ending_clients {
 void cert_ending(const struct node *n, struct ending_clients *out);
 
 /* A message if the certificate lacks this member's address, or the authority's
- * files cannot be used; otherwise NULL. */
+ * files cannot be used; otherwise null. */
 const char *cert_fault(const struct node *n);
 
 /* Write which certificates expire soon; false if none does. */

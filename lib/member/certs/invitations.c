@@ -49,14 +49,15 @@ static size_t
 count_revocations(const struct node *n, rk_id member)
 {
 	return revocations_of(trust_revocations(n->trust),
-			      who_member(member).name, NULL);
+			      who_member(member).name, nullptr);
 }
 
 static size_t
 count_for(const struct node *n, const struct invitation *i)
 {
 	return count_revocations(n, i->asker) +
-	       revocations_of(trust_revocations(n->trust), i->guest.name, NULL);
+	       revocations_of(trust_revocations(n->trust), i->guest.name,
+			      nullptr);
 }
 
 void
@@ -93,7 +94,7 @@ invitations_find(struct node *n, const char *secret)
 		    count_for(n, i) == i->revocations)
 			return i;
 	}
-	return NULL;
+	return nullptr;
 }
 
 static rk_id
@@ -129,7 +130,7 @@ keeps_reserved(const struct node *n)
 static rk_id
 last_reserved(const struct node *n)
 {
-	struct bytes text = {0};
+	struct bytes text = {};
 	struct rk_error ignored;
 	char *path;
 	rk_id id;

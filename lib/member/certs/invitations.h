@@ -31,14 +31,14 @@ void invitations_close(struct node *n);
 void invitations_add(struct node *n, const struct invitation *i, rk_id asker,
 		     const char *secret);
 
-/* NULL if none is valid. Nobody who is revoked may come back with an earlier
+/* Null if none is valid. Nobody who is revoked may come back with an earlier
  * invitation, as its guest or as its asker. */
 struct invitation *invitations_find(struct node *n, const char *secret);
 
 /* An id that was never used, as far as this member knows: a revocation goes by
  * the name `member ID`. RK_REJECTED: try again in a moment. */
-RK_CHECKED enum rk_code invitations_free_id(struct node *n, rk_id *id,
-					    struct rk_error *err);
+[[nodiscard]] enum rk_code invitations_free_id(struct node *n, rk_id *id,
+					       struct rk_error *err);
 
 /* Reserve `id`, unless this member knows of it or of a higher one. Returns the
  * lowest id that it would have reserved, which is `id` on success; or 0 if it

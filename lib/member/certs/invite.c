@@ -42,14 +42,14 @@ read_file(const struct node *n, const char *name, size_t max,
 	return rc;
 }
 
-/* The request's body. NULL: the request was answered, as the body is not valid,
+/* The request's body. Null: the request was answered, as the body is not valid,
  * or this member cannot sign. A client then asks the next member. */
 static json_t *
 accept_request(struct node *n, struct inbound_request *r)
 {
-	struct bytes key = {0};
+	struct bytes key = {};
 	struct rk_error err;
-	json_t *body = NULL;
+	json_t *body = nullptr;
 	const enum rk_code rc = n->settings.tls[0] == '\0'
 					? RK_ABSENT
 					: read_file(n, TLS_AUTHORITY_KEY,
@@ -62,12 +62,13 @@ accept_request(struct node *n, struct inbound_request *r)
 			      "member %" PRIu64 " has no key of the authority",
 			      n->self.id);
 	else if (rc)
-		reply_problem(n, r, PROBLEM_FORBIDDEN, NULL,
+		reply_problem(n, r, PROBLEM_FORBIDDEN, nullptr,
 			      "member %" PRIu64 " cannot sign: %s", n->self.id,
 			      err.text);
 	else if (json_read(inbound_body(r), LIMIT_ADMIN_BODY_BYTES, &body,
 			   &err))
-		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, nullptr, "%s",
+			      err.text);
 	authority_wipe(&key);
 	return body;
 }
@@ -103,7 +104,7 @@ read_client(const json_t *body, struct who *who, struct rk_error *err)
 		return error_set(err, RK_USAGE,
 				 "not the name and the scope of a client");
 	snprintf(who->name, sizeof who->name, "%s", name);
-	if (keys != NULL && json_array_size(keys) == 0)
+	if (keys != nullptr && json_array_size(keys) == 0)
 		return error_set(err, RK_USAGE, "keys: not a list of patterns");
 	json_array_foreach(keys, i, pattern)
 	{
@@ -124,7 +125,7 @@ read_guest(const json_t *body, struct invitation *i, char url[LIMIT_URL_BYTES],
 {
 	rk_id id;
 
-	if (json_object_get(body, "client") != NULL)
+	if (json_object_get(body, "client") != nullptr)
 		return read_client(body, &i->guest, err);
 	/* Only on request: a misspelled field must not invite any member. */
 	if (json_is_true(json_object_get(body, "any_member"))) {
@@ -144,7 +145,7 @@ read_guest(const json_t *body, struct invitation *i, char url[LIMIT_URL_BYTES],
 static bool
 own_pin(const struct node *n, struct bytes *pin)
 {
-	struct bytes cert = {0};
+	struct bytes cert = {};
 	struct rk_error ignored;
 	bool ok = read_file(n, TLS_CERT, PEM_BYTES, &cert, &ignored) == RK_OK &&
 		  authority_cert_pin((struct slice){cert.data, cert.len}, pin);
@@ -159,7 +160,8 @@ static bool
 takes_other_id(const struct node *n, rk_id asker, rk_id id)
 {
 	return id != 0 && id != asker && asker != n->self.id &&
-	       (addresses_find(&n->addresses, id) != NULL || id == n->self.id ||
+	       (addresses_find(&n->addresses, id) != nullptr ||
+		id == n->self.id ||
 		cert_dir_has_valid(n->settings.tls, id, clock_wall_ms()));
 }
 
@@ -168,7 +170,7 @@ invite_handle(struct node *n, struct inbound_request *r)
 {
 	struct invitation i = {.host = ""};
 	char url[LIMIT_URL_BYTES] = "", secret[SECRET_BYTES];
-	struct bytes pin = {0};
+	struct bytes pin = {};
 	struct rk_error err;
 	json_t *body;
 
@@ -180,17 +182,18 @@ invite_handle(struct node *n, struct inbound_request *r)
 			"only members invite others");
 		return;
 	}
-	if ((body = accept_request(n, r)) == NULL)
+	if ((body = accept_request(n, r)) == nullptr)
 		return;
 	if (read_guest(body, &i, url, &err)) {
-		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, nullptr, "%s",
+			      err.text);
 	} else if (takes_other_id(n, inbound_member(r), i.guest.member)) {
 		reply_problem(n, r, PROBLEM_FORBIDDEN,
 			      "run this on a host with the CA's key",
 			      "%s exists, so only it or a signer may invite it",
 			      i.guest.name);
 	} else if (!secret_make(secret) || !own_pin(n, &pin)) {
-		reply_problem(n, r, PROBLEM_INTERNAL, NULL,
+		reply_problem(n, r, PROBLEM_INTERNAL, nullptr,
 			      "cannot make an invitation");
 	} else {
 		i.is_bound = i.host[0] != '\0' &&
@@ -221,7 +224,7 @@ static enum rk_code
 add_file(const struct node *n, struct bytes *out, const char *key,
 	 const char *name, struct rk_error *err)
 {
-	struct bytes text = {0};
+	struct bytes text = {};
 	enum rk_code rc = read_file(n, name, LISTS_BYTES, &text, err);
 
 	if (!rc && line_text_prefix(text.data, text.len) == text.len)
@@ -271,7 +274,7 @@ send_answer(struct job *job)
 			      rc == RK_USAGE    ? PROBLEM_BAD_REQUEST
 			      : rc == RK_DENIED ? PROBLEM_FORBIDDEN
 						: PROBLEM_INTERNAL,
-			      NULL, "%s", a->error.text);
+			      nullptr, "%s", a->error.text);
 	} else {
 		bytes_append_text(&a->body, "}\n");
 		reply_send_long(a->node, a->request, "application/json",
@@ -297,7 +300,8 @@ static void
 sign(struct node *n, struct inbound_request *r, struct slice request,
      const struct cert_spec *spec, bool gives_key, struct bytes *cert)
 {
-	const bool is_new = spec->like.data == NULL, must_sign = cert->len == 0;
+	const bool is_new = spec->like.data == nullptr,
+		   must_sign = cert->len == 0;
 	struct answer *a = mem_alloc(1, sizeof *a);
 	struct rk_error err;
 
@@ -344,7 +348,7 @@ check_guest(const struct invitation *i, const json_t *body,
 	char url[LIMIT_URL_BYTES];
 
 	memcpy(host, i->host, LIMIT_URL_BYTES);
-	if (json_object_get(body, "address") == NULL)
+	if (json_object_get(body, "address") == nullptr)
 		return is_member && host[0] == '\0'
 			       ? error_set(err, RK_USAGE,
 					   "this invitation is for a member, "
@@ -383,11 +387,11 @@ add_names(const struct invitation *i, const json_t *body,
 	for (at = 0; at < json_array_size(names) && count <= NAMES_MOST; at++) {
 		const char *name = json_string_value(json_array_get(names, at));
 
-		if (name == NULL || strcmp(name, hosts[0]) == 0)
+		if (name == nullptr || strcmp(name, hosts[0]) == 0)
 			continue;
 		snprintf(url, sizeof url,
-			 strchr(name, ':') != NULL ? "http://[%s]:1"
-						   : "http://%s:1",
+			 strchr(name, ':') != nullptr ? "http://[%s]:1"
+						      : "http://%s:1",
 			 name);
 		if (url_is_valid(url))
 			hosts[count++] = name;
@@ -440,7 +444,7 @@ admit(struct node *n, struct inbound_request *r, struct invitation *i,
 	const bool is_member = i->guest.scope == SCOPE_MEMBER;
 	const bool gives_key = may_give_key(n, r, i, body, id);
 	struct cert_spec spec = {.who = is_member ? who_member(id) : i->guest,
-				 .hosts = is_member ? hosts : NULL,
+				 .hosts = is_member ? hosts : nullptr,
 				 .after = trust_revocations(n->trust),
 				 .is_renewable = !is_member};
 
@@ -501,12 +505,13 @@ join(struct node *n, struct inbound_request *r, rk_id reserved)
 	struct rk_error err;
 	json_t *body;
 
-	if ((body = accept_request(n, r)) == NULL)
+	if ((body = accept_request(n, r)) == nullptr)
 		return;
 	if (json_get_text(body, "secret", &secret, &err) ||
 	    json_get_text(body, "request", &request, &err)) {
-		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
-	} else if ((i = invitations_find(n, secret)) == NULL ||
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, nullptr, "%s",
+			      err.text);
+	} else if ((i = invitations_find(n, secret)) == nullptr ||
 		   (i->cert.len > 0 &&
 		    !authority_request_matches(
 			    slice_of_text(request),
@@ -531,7 +536,7 @@ void
 invite_renew_handle(struct node *n, struct inbound_request *r)
 {
 	struct cert_spec spec = {.who = who_member(inbound_member(r))};
-	struct bytes cert = {0};
+	struct bytes cert = {};
 	const char *request, *old;
 	struct rk_error err;
 	json_t *body;
@@ -539,18 +544,19 @@ invite_renew_handle(struct node *n, struct inbound_request *r)
 	if (spec.who.member == 0) {
 		/* The request was in clear text; the member then uses TLS. */
 		reply_problem(n, r,
-			      n->trust != NULL ? PROBLEM_TLS_REQUIRED
-					       : PROBLEM_FORBIDDEN,
-			      NULL,
+			      n->trust != nullptr ? PROBLEM_TLS_REQUIRED
+						  : PROBLEM_FORBIDDEN,
+			      nullptr,
 			      "only a member with a certificate gets a new "
 			      "one here");
 		return;
 	}
-	if ((body = accept_request(n, r)) == NULL)
+	if ((body = accept_request(n, r)) == nullptr)
 		return;
 	if (json_get_text(body, "request", &request, &err) ||
 	    json_get_text(body, "cert", &old, &err)) {
-		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, nullptr, "%s",
+			      err.text);
 	} else {
 		spec.like = slice_of_text(old);
 		sign(n, r, slice_of_text(request), &spec, false, &cert);

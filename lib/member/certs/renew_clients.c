@@ -23,7 +23,7 @@
 struct renewing {
 	struct job job;
 	struct node *node;
-	struct inbound_request *request; /* NULL: it is answered. */
+	struct inbound_request *request; /* Null: it is answered. */
 	json_t *body;                    /* It owns `old` and `wish`. */
 	struct slice old, wish;          /* A certificate, and a request. */
 	struct cert_info facts;          /* Of `old`. */
@@ -50,13 +50,13 @@ succeed(struct renewing *w, const char *cert, size_t len)
 	cert_warnings_note_renewed(w->node, w->facts.who.name,
 				   w->facts.until_s);
 	reply_json(w->node, w->request, json_pack("{s:s%}", "cert", cert, len));
-	w->request = NULL;
+	w->request = nullptr;
 }
 
 static void
 finish(struct renewing *w)
 {
-	if (w->request != NULL)
+	if (w->request != nullptr)
 		reply_error(w->node, w->request,
 			    w->error.code == RK_USAGE ? PROBLEM_BAD_REQUEST
 						      : PROBLEM_FORBIDDEN,
@@ -107,7 +107,7 @@ note_agreement(struct renewing *w, rk_id id)
 	struct node *n = w->node;
 
 	w->agreeing[w->agreeing_count++] = (struct quorum_value){id, 1};
-	if (w->is_submitted || n->core == NULL ||
+	if (w->is_submitted || n->core == nullptr ||
 	    quorum_reached(&core_configuration(n->core)->configuration,
 			   w->agreeing, w->agreeing_count) == 0)
 		return;
@@ -126,7 +126,7 @@ is_from(const struct outbound_call *call, rk_id id)
 	const char *text = outbound_reply_header(call, "Raft-Node");
 	rk_id sender;
 
-	return text != NULL &&
+	return text != nullptr &&
 	       bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &sender) &&
 	       sender == id;
 }
@@ -139,10 +139,10 @@ on_time(void *user, struct outbound_call *call,
 	struct renewing *w = asked.renewing;
 	const char *date = reply->outcome == OUTBOUND_OK
 				   ? outbound_reply_header(call, "Date")
-				   : NULL;
+				   : nullptr;
 
 	mem_free(user);
-	if (date != NULL && is_from(call, asked.id) &&
+	if (date != nullptr && is_from(call, asked.id) &&
 	    field_date_ms(date, strlen(date)) + 1000 * EARLY_S / 2 >=
 		    clock_wall_ms())
 		note_agreement(w, asked.id);
@@ -192,11 +192,11 @@ on_answer(void *user, struct outbound_call *call,
 {
 	struct renewing *w = user;
 	struct rk_error ignored;
-	json_t *body = NULL;
+	json_t *body = nullptr;
 	const char *text;
 
 	(void)call;
-	if (w->request != NULL && reply->outcome == OUTBOUND_OK &&
+	if (w->request != nullptr && reply->outcome == OUTBOUND_OK &&
 	    !json_read(reply->body, LIMIT_JSON_BYTES, &body, &ignored)) {
 		if (reply->status == 200 &&
 		    !json_get_text(body, "cert", &text, &ignored))
@@ -240,7 +240,7 @@ read_request(struct renewing *w, struct rk_error *err)
 {
 	const char *old, *wish;
 
-	if (w->trust == NULL)
+	if (w->trust == nullptr)
 		return error_set(err, RK_DENIED,
 				 "this member has no certificates");
 	if (json_read(inbound_body(w->request), LIMIT_ADMIN_BODY_BYTES,
@@ -259,11 +259,11 @@ renew_clients_handle(struct node *n, struct inbound_request *r)
 	struct renewing *w = mem_alloc(1, sizeof *w);
 	struct rk_error err;
 
-	*w = (struct renewing){.job = {.run = sign, .done = send_signed},
-			       .node = n,
-			       .request = r,
-			       .trust = n->trust != NULL ? trust_ref(n->trust)
-							 : NULL};
+	*w = (struct renewing){
+		.job = {.run = sign, .done = send_signed},
+		.node = n,
+		.request = r,
+		.trust = n->trust != nullptr ? trust_ref(n->trust) : nullptr};
 	if (read_request(w, &err)) {
 		w->error = err;
 	} else if (cert_can_sign(n)) {

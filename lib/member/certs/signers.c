@@ -117,7 +117,7 @@ on_listed(struct node *n, void *job, struct rk_error *err)
 	struct payload *body = payload_new_take(&j->text);
 
 	if (err->code || n->ending.is_closing ||
-	    addresses_find(&n->addresses, j->source->id) == NULL)
+	    addresses_find(&n->addresses, j->source->id) == nullptr)
 		end_asking(j->source, true);
 	else
 		node_ask(n, (struct outbound_request){
@@ -201,7 +201,7 @@ signers_handle(struct node *n, struct inbound_request *r)
 			     .asker = inbound_member(r)};
 
 	if (!cert_can_sign(n)) {
-		reply_problem(n, r, PROBLEM_FORBIDDEN, NULL,
+		reply_problem(n, r, PROBLEM_FORBIDDEN, nullptr,
 			      "member %" PRIu64 " has no key of the authority",
 			      n->self.id);
 		return;

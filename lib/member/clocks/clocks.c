@@ -237,7 +237,7 @@ clocks_warning(const struct node *n, char text[CLOCKS_TEXT_BYTES])
 	struct moment at = read_clocks();
 	uint64_t now_ms = time_for_entries(n, at), most_ms = CLOCKS_SLACK_MS;
 	size_t count = list_clocks(n, at, now_ms, values), i;
-	const struct quorum_value *worst = NULL;
+	const struct quorum_value *worst = nullptr;
 	char duration[32];
 
 	for (i = 0; i < count; i++) {
@@ -250,7 +250,7 @@ clocks_warning(const struct node *n, char text[CLOCKS_TEXT_BYTES])
 			worst = &values[i];
 		}
 	}
-	if (worst == NULL || !node_is_leader(n))
+	if (worst == nullptr || !node_is_leader(n))
 		return false;
 	format_duration(most_ms, duration);
 	snprintf(text, CLOCKS_TEXT_BYTES,

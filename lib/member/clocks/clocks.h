@@ -60,8 +60,8 @@ uint64_t clocks_reached_ms(const struct node *n);
 
 /* RK_REJECTED if clocks_reached_ms() is more than CLOCKS_SLACK_MS earlier than
  * clocks_now_ms(), so that entries would be forgotten late. */
-RK_CHECKED enum rk_code clocks_need_majority(const struct node *n,
-					     struct rk_error *err);
+[[nodiscard]] enum rk_code clocks_need_majority(const struct node *n,
+						struct rk_error *err);
 
 /* How far the clock of a member is ahead of clocks_now_ms(), at least; negative
  * if it is behind. False: it has not been heard recently. */

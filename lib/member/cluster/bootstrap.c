@@ -119,7 +119,7 @@ release_votes(struct node *n)
 
 	for (i = 0; i < f->count; i++) {
 		ev.as.receive = &f->grants[i];
-		node_step(n, &ev, NULL);
+		node_step(n, &ev, nullptr);
 	}
 	f->count = 0;
 }
@@ -145,7 +145,7 @@ bootstrap_hold_vote(struct node *n, const struct message *m)
 		f->count = 0;
 	f->term = core_term(n->core);
 	f->pre = m->as.vote_reply.pre;
-	if (roles_trouble(n) != NULL) {
+	if (roles_trouble(n) != nullptr) {
 		if (!f->is_refused)
 			trace_line(n->trace, TRACE_ERROR, "%s",
 				   roles_trouble(n));
@@ -165,7 +165,7 @@ bootstrap_is_complete(const struct node *n)
 	const struct member_address *self =
 		addresses_member(&n->addresses, n->self.id);
 
-	return n->addresses.count < 2 || self == NULL ||
+	return n->addresses.count < 2 || self == nullptr ||
 	       self->incarnation[0] != '\0';
 }
 
@@ -173,11 +173,11 @@ const char *
 bootstrap_trouble(const struct node *n)
 {
 	if (!bootstrap_is_pending(n))
-		return NULL;
-	if (standing_of(n) == STANDING_MEMBER && roles_trouble(n) != NULL)
+		return nullptr;
+	if (standing_of(n) == STANDING_MEMBER && roles_trouble(n) != nullptr)
 		return roles_trouble(n);
 	if (!n->members->founding.is_told)
-		return NULL;
+		return nullptr;
 	return "a new cluster: it begins when all first members are up";
 }
 
@@ -188,7 +188,7 @@ bootstrap_alone(rk_id id, struct configuration *c, struct addresses *a)
 {
 	*c = (struct configuration){.voters = {.count = 1, .ids = {id}}};
 	/* The same address at each start, although the port may change. */
-	*a = (struct addresses){.count = 0};
+	*a = (struct addresses){};
 	addresses_set(a, id, BOOTSTRAP_URL);
 }
 
@@ -200,7 +200,7 @@ bootstrap_warning(const struct node *n)
 	configuration_members(&core_configuration(n->core)->configuration,
 			      &members);
 	if (!n->origin.may_begin_again || members.count < 2)
-		return NULL;
+		return nullptr;
 	return "others have joined: replace --new-cluster with --join, and "
 	       "restart this member";
 }
@@ -247,7 +247,7 @@ bootstrap_detect_old_cluster(struct node *n, struct slice request)
 enum rk_code
 bootstrap_check(const struct node *n, struct rk_error *err)
 {
-	struct bytes old = {.data = NULL};
+	struct bytes old = {};
 	enum rk_code rc;
 	char *path;
 
@@ -287,9 +287,9 @@ has_run(const char *dir, const struct identity *id, bool *has,
 	struct log_options options = {.segment_bytes = SEGMENT_BYTES_DEFAULT,
 				      .sync = true,
 				      .keeps_torn_end = true};
-	struct log_recovered there = {.count = 0};
-	struct log_map *map = NULL;
-	struct log *log = NULL;
+	struct log_recovered there = {};
+	struct log_map *map = nullptr;
+	struct log *log = nullptr;
 	enum rk_code rc = has_snapshots(dir, has, err);
 
 	if (rc || *has)
@@ -321,7 +321,7 @@ static enum rk_code
 remove_log(const char *dir, struct rk_error *err)
 {
 	char *log = file_path(dir, "log");
-	char **names = NULL;
+	char **names = nullptr;
 	size_t count = 0, i;
 	enum rk_code rc = file_list(log, &names, &count, err);
 
@@ -357,7 +357,7 @@ enum rk_code
 bootstrap_reset_unused(const char *dir, bool *is_forgotten,
 		       struct rk_error *err)
 {
-	struct identity any = {.node = 0}, there;
+	struct identity any = {}, there;
 	bool is_new, has = true;
 	enum rk_code rc;
 	int lock_fd;
@@ -396,7 +396,7 @@ bootstrap_own_url(const struct node *n)
 	return addresses_find(&n->members->listed, n->self.id);
 }
 
-/* The address of another member; NULL: there is none. */
+/* The address of another member; null: there is none. */
 static const char *
 find_other(const struct addresses *a, rk_id self)
 {
@@ -406,7 +406,7 @@ find_other(const struct addresses *a, rk_id self)
 		if (a->members[i].id != self)
 			return a->members[i].url;
 	}
-	return NULL;
+	return nullptr;
 }
 
 void
@@ -415,9 +415,9 @@ bootstrap_announce(struct node *n)
 	const char *other = find_other(&n->members->listed, n->self.id);
 
 	members_listen_at(n, n->url);
-	if (other == NULL)
+	if (other == nullptr)
 		other = find_other(&n->addresses, n->self.id);
-	if (other != NULL && members_moved(n))
+	if (other != nullptr && members_moved(n))
 		join_moved(n, other);
 }
 
@@ -428,7 +428,7 @@ bootstrap_switch_address(struct node *n, rk_id id)
 	const char *listed = addresses_find(&n->members->listed, id);
 	struct id_set *elsewhere = &n->members->elsewhere;
 
-	if (known == NULL || listed == NULL || strcmp(known, listed) == 0)
+	if (known == nullptr || listed == nullptr || strcmp(known, listed) == 0)
 		return;
 	if (id_set_contains(elsewhere, id))
 		id_set_remove(elsewhere, id);

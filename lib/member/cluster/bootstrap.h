@@ -23,7 +23,7 @@ bool bootstrap_hold_vote(struct node *n, const struct message *m);
 /* For a leader: whether the configuration has the members' incarnations, so
  * that it may accept entries of clients. */
 bool bootstrap_is_complete(const struct node *n);
-/* What a new cluster is waiting for, as text; NULL if it is not waiting. */
+/* What a new cluster is waiting for, as text; null if it is not waiting. */
 const char *bootstrap_trouble(const struct node *n);
 /* The configuration and addresses of a member that is started alone. */
 void bootstrap_alone(rk_id id, struct configuration *c, struct addresses *a);
@@ -32,12 +32,12 @@ void bootstrap_alone(rk_id id, struct configuration *c, struct addresses *a);
  * now. */
 void bootstrap_detect_old_cluster(struct node *n, struct slice request);
 /* Advice for a member that still has --new-cluster, although others have
- * joined; else NULL. */
+ * joined; else null. */
 const char *bootstrap_warning(const struct node *n);
 /* RK_REJECTED if the member has exited before because of
  * bootstrap_detect_old_cluster(). */
-RK_CHECKED enum rk_code bootstrap_check(const struct node *n,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code bootstrap_check(const struct node *n,
+					   struct rk_error *err);
 
 /* ---- become a candidate soon after the start ---- */
 
@@ -48,7 +48,7 @@ uint64_t campaign_deadline_ms(const struct node *n);
 void campaign_seed(struct node *n, uint64_t seed);
 /* Do not become a candidate before the election timeout. */
 void campaign_cancel(struct node *n);
-/* The reason why no member can be elected, as text; NULL if one can. */
+/* The reason why no member can be elected, as text; null if one can. */
 const char *campaign_trouble(const struct node *n);
 
 /* ---- what --cluster means if the data directory is not new ---- */
@@ -61,14 +61,14 @@ const char *campaign_trouble(const struct node *n);
 
 /* The directory belongs to another member or cluster. If it has no entry and no
  * vote, remove its identity, so that it can be used again. */
-RK_CHECKED enum rk_code bootstrap_reset_unused(const char *dir,
-					       bool *is_forgotten,
-					       struct rk_error *err);
+[[nodiscard]] enum rk_code bootstrap_reset_unused(const char *dir,
+						  bool *is_forgotten,
+						  struct rk_error *err);
 
 /* Use the addresses of `list`, which is not the list of the first start. */
 void bootstrap_use_list(struct node *n, const struct addresses *list);
 
-/* This member's own address in the list of bootstrap_use_list(); NULL: there is
+/* This member's own address in the list of bootstrap_use_list(); null: there is
  * none. */
 const char *bootstrap_own_url(const struct node *n);
 

@@ -25,7 +25,7 @@ const char *
 campaign_trouble(const struct node *n)
 {
 	if (core_term(n->core) < LIMIT_NUMBER)
-		return NULL;
+		return nullptr;
 	return "the term has reached its limit: no leader can be elected any "
 	       "more; copy the entries to a new cluster, as "
 	       "raftkit-troubleshooting(7) shows";
@@ -46,7 +46,7 @@ campaign_tick(struct node *n)
 	n->members->campaign_ms = 0;
 	if (core_leader(n->core) == 0)
 		/* The core refuses if this member has no vote. */
-		node_step(n, &ev, NULL);
+		node_step(n, &ev, nullptr);
 }
 
 void

@@ -86,7 +86,7 @@ clone_tick(struct node *n)
 		return;
 	c->next_ms = n->now_ms + ASK_TIMEOUTS * timeout_ms;
 	url = members_own_url(n);
-	if (url == NULL || n->addresses.count < 2 || bootstrap_is_pending(n))
+	if (url == nullptr || n->addresses.count < 2 || bootstrap_is_pending(n))
 		return;
 	c->is_asking = true;
 	c->has_seen_request = false;
@@ -109,7 +109,7 @@ const char *
 clone_trouble(const struct node *n)
 {
 	if (!n->members->clone.is_found)
-		return NULL;
+		return nullptr;
 	return "this is a clone: the member with this data directory runs at "
 	       "its own address; stop one of the two; see "
 	       "raftkit-operations(7)";

@@ -17,7 +17,7 @@ void clone_tick(struct node *n);
 /* Call this for each request for the status. */
 void clone_note_request(struct node *n, const struct inbound_request *r);
 
-/* What to do about this clone; NULL: it is none. */
+/* What to do about this clone; null: it is none. */
 const char *clone_trouble(const struct node *n);
 
 #endif /* MEMBER_CLUSTER_CLONE_H */

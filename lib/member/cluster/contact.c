@@ -29,9 +29,9 @@ find(struct node *n, rk_id id)
 {
 	struct contact **at = &n->contacts;
 
-	while (*at != NULL && (*at)->id != id)
+	while (*at != nullptr && (*at)->id != id)
 		at = &(*at)->next;
-	if (*at == NULL) {
+	if (*at == nullptr) {
 		*at = mem_alloc(1, sizeof **at);
 		(*at)->id = id;
 	}
@@ -43,7 +43,7 @@ contact_close(struct node *n)
 {
 	struct contact *c;
 
-	while ((c = n->contacts) != NULL) {
+	while ((c = n->contacts) != nullptr) {
 		n->contacts = c->next;
 		mem_free(c);
 	}
@@ -84,7 +84,7 @@ contact_tick(struct node *n)
 {
 	struct contact *c;
 
-	for (c = n->contacts; c != NULL; c = c->next)
+	for (c = n->contacts; c != nullptr; c = c->next)
 		write_line(n, c);
 }
 
@@ -98,7 +98,7 @@ contact_lost(struct node *n, rk_id id, const char *why)
 		return;
 	contact_trace(n, id, TRACE_WARNING,
 		      "member %" PRIu64 " (%s) cannot be reached: %s", id,
-		      node_show_url(n, url != NULL ? url : "-").text, why);
+		      node_show_url(n, url != nullptr ? url : "-").text, why);
 }
 
 void

@@ -39,7 +39,7 @@ void
 diverged_read(struct node *n)
 {
 	char *path = file_path(n->dir, DIVERGED);
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	rk_index first, last;
 	struct rk_error ignored;
 	json_t *root;
@@ -95,7 +95,7 @@ diverged_trouble(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 	char first[24] = "up";
 
 	if (d->last == 0)
-		return NULL;
+		return nullptr;
 	if (d->first != 0)
 		snprintf(first, sizeof first, "%" PRIu64, d->first);
 	snprintf(text, MEMBERS_TROUBLE_BYTES,
@@ -112,7 +112,7 @@ save(const struct node *n, struct rk_error *err)
 {
 	const struct diverged *d = &n->members->diverged;
 	char *path = file_path(n->dir, DIVERGED);
-	struct bytes line = {.data = NULL};
+	struct bytes line = {};
 	enum rk_code rc;
 
 	bytes_printf(&line, "{\"first\":%" PRIu64 ",\"last\":%" PRIu64 "}\n",
@@ -164,7 +164,7 @@ first_other(struct node *n, const struct peer_message *pm)
 {
 	const struct message_append *a = &pm->message.as.append;
 	rk_index at = a->prev.index + 1, commit = core_commit(n->core);
-	struct line line = {.index = 0};
+	struct line line = {};
 	rk_term own;
 	uint64_t j;
 	size_t i;
@@ -243,7 +243,7 @@ diverged_survivor_trouble(const struct node *n)
 
 	if (core_leader(n->core) != 0 || core_last(n->core).index == 0 ||
 	    n->settings.witness != 0)
-		return NULL;
+		return nullptr;
 	for (i = 0; i < voters->count; i++) {
 		if (id_set_contains(&n->members->wiped, voters->ids[i]))
 			lost++;
@@ -255,7 +255,7 @@ diverged_survivor_trouble(const struct node *n)
 		return "keep this directory: no other member has the entries; "
 		       "see raftkit-operations(7)";
 	if (voters->count - lost > voters->count / 2)
-		return NULL;
+		return nullptr;
 	return "keep this directory: most voters lost theirs, and nobody else "
 	       "may have its entries; see raftkit-operations(7)";
 }
@@ -327,6 +327,6 @@ diverged_foreign_leader_trouble(const struct node *n)
 	if (m->foreign_leader[0] == '\0' || node_is_leader(n) ||
 	    n->now_ms - m->foreign_ms >= MEMBERS_ASK_AGAIN_MS ||
 	    silent_ms < n->settings.core.election_timeout_max_ms)
-		return NULL;
+		return nullptr;
 	return FOREIGN_LEADER;
 }

@@ -10,7 +10,7 @@
 #include "member/cluster/standing.h"
 
 /* A warning for a member without a leader, if most voters lost their
- * directories, so that it may have the only copy of its entries; else NULL. */
+ * directories, so that it may have the only copy of its entries; else null. */
 const char *diverged_survivor_trouble(const struct node *n);
 
 /* Whether entry `index` has another time here. False if either is not known. */
@@ -38,7 +38,7 @@ bool diverged_take_misled(struct node *n);
 bool diverged_refused_another(const struct node *n, const char *leader);
 
 /* A warning while a leader with another log sends messages to this member; else
- * NULL. */
+ * null. */
 const char *diverged_foreign_leader_trouble(const struct node *n);
 
 /* Whether, by this member's log, no other member can be the leader. */
@@ -65,7 +65,7 @@ void diverged_note(struct node *n, rk_index first);
  * `index`. */
 void diverged_agreed(struct node *n, rk_index index);
 
-/* Which committed entries the leader lacks, and what to do; NULL if there are
+/* Which committed entries the leader lacks, and what to do; null if there are
  * none. */
 const char *diverged_trouble(const struct node *n,
 			     char text[MEMBERS_TROUBLE_BYTES]);

@@ -18,7 +18,7 @@ struct exchange {
 
 struct exchange_request {
 	const struct message *message;
-	struct payload *payload; /* Sent after the message; may be NULL. */
+	struct payload *payload; /* Sent after the message; may be null. */
 	uint64_t stall_ms;       /* These two as in outbound_request. */
 	enum outbound_order order;
 	void *user;
@@ -38,10 +38,11 @@ bool exchange_was_too_brief(struct node *n, const struct exchange *x,
 
 /* `done` must call this, unless the call was cancelled. RK_OK: the member has
  * answered, and the caller closes `m`. Otherwise `err` has the reason. */
-RK_CHECKED enum rk_code exchange_end(struct node *n, const struct exchange *x,
-				     const struct outbound_reply *reply,
-				     struct peer_message *m,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code exchange_end(struct node *n,
+					const struct exchange *x,
+					const struct outbound_reply *reply,
+					struct peer_message *m,
+					struct rk_error *err);
 
 /* Bytes of the message have moved at `moved_ms`: see node_awaits_link(). */
 void exchange_note_moved(struct node *n, const struct exchange *x,

@@ -33,7 +33,8 @@ recorded(const struct node *n, rk_id id)
 {
 	const struct member_address *a = addresses_member(&n->addresses, id);
 
-	return a != NULL && a->incarnation[0] != '\0' ? a->incarnation : NULL;
+	return a != nullptr && a->incarnation[0] != '\0' ? a->incarnation
+							 : nullptr;
 }
 
 /* Whether the current configuration has the incarnation of this directory. */
@@ -42,7 +43,7 @@ is_recorded(const struct node *n)
 {
 	const char *known = recorded(n, n->self.id);
 
-	return known != NULL && strcmp(known, n->self.incarnation) == 0;
+	return known != nullptr && strcmp(known, n->self.incarnation) == 0;
 }
 
 bool
@@ -58,8 +59,8 @@ incarnations_lists_other_directory(const struct node *n)
 	/* Some configurations have no incarnations, for example that of a
 	 * cluster that began with one member. A directory that joined later may
 	 * have such a configuration, which is then not about itself. */
-	return known != NULL ? strcmp(known, n->self.incarnation) != 0
-			     : n->identity.joined;
+	return known != nullptr ? strcmp(known, n->self.incarnation) != 0
+				: n->identity.joined;
 }
 
 struct peer_identity
@@ -82,12 +83,12 @@ incarnations_record_seen(const struct node *n, struct addresses *a)
 		rk_id id = a->members[i].id;
 
 		if (a->members[i].incarnation[0] != '\0' ||
-		    addresses_member(&n->addresses, id) == NULL)
+		    addresses_member(&n->addresses, id) == nullptr)
 			continue;
 		seen = addresses_member(&n->members->seen, id);
 		if (id == n->self.id)
 			addresses_set_incarnation(a, id, n->self.incarnation);
-		else if (seen != NULL)
+		else if (seen != nullptr)
 			addresses_set_incarnation(a, id, seen->incarnation);
 	}
 	roles_record(n, a);
@@ -100,7 +101,7 @@ incarnations_accept_reply(struct node *n, const struct peer_message *pm)
 	const char *known = recorded(n, from);
 	struct members *m = n->members;
 	const struct member_address *seen;
-	/* NULL for a removed member, whose last replies come late. */
+	/* Null for a removed member, whose last replies come late. */
 	const char *url = addresses_find(&n->addresses, from);
 
 	if (m->seen_term != core_term(n->core)) {
@@ -108,17 +109,18 @@ incarnations_accept_reply(struct node *n, const struct peer_message *pm)
 		m->seen.count = 0;
 	}
 	seen = addresses_member(&m->seen, from);
-	if (known == NULL && seen != NULL)
+	if (known == nullptr && seen != nullptr)
 		known = seen->incarnation;
 	/* A directory that a witness has used lacks the history. */
-	if ((known != NULL && strcmp(known, pm->incarnation) != 0) ||
-	    (!pm->is_witness && known != NULL && witness_is_self(n, from))) {
+	if ((known != nullptr && strcmp(known, pm->incarnation) != 0) ||
+	    (!pm->is_witness && known != nullptr && witness_is_self(n, from))) {
 		id_set_add(&m->wiped, from);
 		return false;
 	}
 	id_set_remove(&m->wiped, from);
 	m->told_removed = false;
-	if (known == NULL && url != NULL && addresses_set(&m->seen, from, url))
+	if (known == nullptr && url != nullptr &&
+	    addresses_set(&m->seen, from, url))
 		addresses_set_incarnation(&m->seen, from, pm->incarnation);
 	roles_heard(n, pm);
 	return true;
@@ -337,7 +339,7 @@ vote_facts(const struct node *n, const struct peer_message *pm)
 	add_fact(&facts, FACT_IS_LONGER, last.index > core_last(n->core).index);
 	add_fact(&facts, FACT_IS_AHEAD, is_ahead(n, last));
 	add_fact(&facts, FACT_WAS_REPLACED,
-		 known != NULL && strcmp(known, pm->incarnation) != 0);
+		 known != nullptr && strcmp(known, pm->incarnation) != 0);
 	add_fact(&facts, FACT_WAS_REMOVED, was_removed(n, m->from));
 	add_fact(&facts, FACT_BLANK, is_blank(n));
 	add_fact(&facts, FACT_REPLACED, n->members->replaced);

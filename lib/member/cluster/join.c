@@ -72,7 +72,7 @@ on_found(void *user, struct outbound_call *call,
 	if (reply->outcome != OUTBOUND_OK)
 		error_set(&q->err, RK_UNREACHABLE, "%s", reply->why);
 	else if (reply->status != 200)
-		problem_decode(reply->status, reply->body, &q->err, NULL);
+		problem_decode(reply->status, reply->body, &q->err, nullptr);
 	else
 		bytes_append(&q->body, reply->body.data, reply->body.len);
 }
@@ -139,7 +139,7 @@ static enum rk_code
 fetch_members(struct node *n, const char *path, uint64_t timeout_ms,
 	      struct membership *m, char cluster[17], struct rk_error *err)
 {
-	struct lookup q = {.is_done = false};
+	struct lookup q = {};
 	enum rk_code rc = get(n, path, timeout_ms, &q, err);
 
 	if (!rc)
@@ -158,7 +158,7 @@ check_id_is_free(const struct node *n, const struct membership *m,
 	const struct member_address *a =
 		addresses_member(&m->addresses, member->id);
 
-	if (a == NULL || a->incarnation[0] == '\0')
+	if (a == nullptr || a->incarnation[0] == '\0')
 		return RK_OK;
 	error_set(err, RK_REJECTED,
 		  "member %" PRIu64 " is in the cluster, at %s, with another "
@@ -278,7 +278,7 @@ join_begin(struct node *n, const struct rk_member *member,
 	   struct configuration *initial, struct addresses *addresses,
 	   char cluster[17], struct rk_error *err)
 {
-	struct identity identity = {.node = 0};
+	struct identity identity = {};
 	const char *address = member->join;
 	struct membership m;
 	enum rk_code rc;
@@ -286,7 +286,7 @@ join_begin(struct node *n, const struct rk_member *member,
 
 	n->join = mem_alloc(1, sizeof *n->join);
 	n->join->known = LIMIT_NUMBER;
-	if (n->trust != NULL && strncmp(address, "https://", 8) == 0)
+	if (n->trust != nullptr && strncmp(address, "https://", 8) == 0)
 		address += 8;
 	if (!url_complete(address, strlen(address), n->join->url) ||
 	    !url_is_valid(n->join->url))
@@ -312,14 +312,14 @@ join_begin(struct node *n, const struct rk_member *member,
 	/* Its own log has no entries yet, so none are forgotten. */
 	addresses->version = 0;
 	addresses->omits_authors = false;
-	addresses->kept = (struct beginning){.index = 0};
+	addresses->kept = (struct beginning){};
 	return RK_OK;
 }
 
 void
 join_moved(struct node *n, const char *url)
 {
-	if (n->join != NULL)
+	if (n->join != nullptr)
 		return;
 	n->join = mem_alloc(1, sizeof *n->join);
 	n->join->known = LIMIT_NUMBER;
@@ -366,7 +366,7 @@ on_answer(void *user, struct outbound_call *call,
 		standing_abandon_join(n);
 		return;
 	} else {
-		problem_decode(reply->status, reply->body, &err, NULL);
+		problem_decode(reply->status, reply->body, &err, nullptr);
 	}
 	j->is_clone = reply->outcome == OUTBOUND_OK &&
 		      problem_is(reply->body, PROBLEM_CLONE);
@@ -382,7 +382,7 @@ static void
 ask(struct node *n)
 {
 	static const char *const headers[] = {"Content-Type: application/json",
-					      NULL};
+					      nullptr};
 	struct join *j = n->join;
 	size_t turn = j->turn % (n->addresses.count + 1);
 	struct outbound_request request = {
@@ -395,7 +395,7 @@ ask(struct node *n)
 		.user = n,
 		.done = on_answer,
 	};
-	struct bytes body = {0};
+	struct bytes body = {};
 
 	bytes_printf(&body,
 		     "{\"id\":%" PRIu64
@@ -415,7 +415,7 @@ join_tick(struct node *n)
 {
 	struct join *j = n->join;
 
-	if (j == NULL || j->asking || j->is_clone)
+	if (j == nullptr || j->asking || j->is_clone)
 		return;
 	standing_note_joined(n);
 	if (n->url[0] == '\0' || n->now_ms < j->next_ms)
@@ -432,7 +432,7 @@ join_deadline_ms(const struct node *n)
 {
 	const struct join *j = n->join;
 
-	if (j == NULL || j->asking || j->is_clone || !standing_is_joining(n))
+	if (j == nullptr || j->asking || j->is_clone || !standing_is_joining(n))
 		return 0;
 	return j->next_ms != 0 ? j->next_ms : n->now_ms;
 }

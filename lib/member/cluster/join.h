@@ -7,11 +7,11 @@
 
 /* Call this before the directory is opened. It finds the cluster's id and its
  * members. `cluster` is "" if the directory has an identity already. */
-RK_CHECKED enum rk_code join_begin(struct node *n,
-				   const struct rk_member *member,
-				   struct configuration *initial,
-				   struct addresses *addresses,
-				   char cluster[17], struct rk_error *err);
+[[nodiscard]] enum rk_code join_begin(struct node *n,
+				      const struct rk_member *member,
+				      struct configuration *initial,
+				      struct addresses *addresses,
+				      char cluster[17], struct rk_error *err);
 /* This member has a new address: report it to the member at `url`. */
 void join_moved(struct node *n, const char *url);
 void join_tick(struct node *n);

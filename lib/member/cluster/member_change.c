@@ -157,7 +157,7 @@ remove_one(struct membership *m, const struct change_spec *w,
 {
 	const struct member_address *a = addresses_member(&m->addresses, w->id);
 
-	if (a != NULL && w->incarnation[0] != '\0' &&
+	if (a != nullptr && w->incarnation[0] != '\0' &&
 	    strcmp(a->incarnation, w->incarnation) != 0) {
 		error_set(err, RK_REJECTED,
 			  "member %" PRIu64
@@ -194,7 +194,7 @@ set_all(struct membership *m, const struct addresses *members,
 		if (set_url(m, id, members->members[i].url, err))
 			return err->code;
 		old = addresses_member(&now, id);
-		if (old != NULL)
+		if (old != nullptr)
 			addresses_keep(&m->addresses, old);
 		id_set_add(&m->sets.voters, id);
 	}
@@ -213,12 +213,12 @@ record(struct membership *m, const struct addresses *seen)
 
 		/* A known incarnation never changes; the member must be removed
 		 * first. */
-		if (a != NULL && a->incarnation[0] == '\0')
+		if (a != nullptr && a->incarnation[0] == '\0')
 			addresses_set_incarnation(&m->addresses, s->id,
 						  s->incarnation);
-		if (a != NULL)
+		if (a != nullptr)
 			addresses_set_knows(&m->addresses, s->id, s->knows);
-		if (a != NULL && s->witness &&
+		if (a != nullptr && s->witness &&
 		    strcmp(a->incarnation, s->incarnation) == 0)
 			addresses_set_witness(&m->addresses, s->id, true);
 	}

@@ -63,18 +63,18 @@ void member_change_trim(struct membership *m);
 /* Apply `change` to `now`. The result is `*then`; `*changed` tells whether it
  * differs. RK_ABSENT if there is no such member, RK_REJECTED if the change does
  * not fit the members; both with a hint. */
-RK_CHECKED enum rk_code member_change(const struct membership *now,
-				      const struct change_spec *change,
-				      struct membership *then, bool *changed,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code member_change(const struct membership *now,
+					 const struct change_spec *change,
+					 struct membership *then, bool *changed,
+					 struct rk_error *err);
 
 /* How many votes of `voters` are a majority. */
 size_t member_change_quorum(const struct id_set *voters);
 
 /* RK_REJECTED if fewer voters of `then` are in `up` than a majority. */
-RK_CHECKED enum rk_code member_change_check(const struct membership *then,
-					    const struct id_set *up,
-					    struct rk_error *err);
+[[nodiscard]] enum rk_code member_change_check(const struct membership *then,
+					       const struct id_set *up,
+					       struct rk_error *err);
 
 /* How many voters of `m` are not in `witnesses`. */
 size_t member_change_data_voters(const struct membership *m,
@@ -87,7 +87,7 @@ enum rk_code member_change_second_witness(rk_id first, struct rk_error *err);
  * beside fewer than two data members, or leaves no data member with a vote. So
  * each majority has a data member. `witnesses` has those of `now` and of
  * `then`. */
-RK_CHECKED enum rk_code member_change_check_witness(
+[[nodiscard]] enum rk_code member_change_check_witness(
 	const struct membership *now, const struct membership *then,
 	const struct id_set *witnesses, struct rk_error *err);
 

@@ -29,7 +29,7 @@ members_new(void)
 void
 members_free(struct members *m)
 {
-	if (m == NULL)
+	if (m == nullptr)
 		return;
 	mem_free(m->items);
 	mem_free(m);
@@ -52,7 +52,7 @@ prune(struct node *n)
 	size_t gone = 0;
 	rk_index past;
 
-	if (n->machine == NULL)
+	if (n->machine == nullptr)
 		return;
 	/* The next snapshot of a witness may end at any entry of its log. */
 	past = n->settings.witness != 0 ? n->witness.base
@@ -72,7 +72,7 @@ find_left(const struct members *m, rk_id id)
 		if (m->left[i].was.id == id)
 			return &m->left[i];
 	}
-	return NULL;
+	return nullptr;
 }
 
 static void
@@ -99,14 +99,14 @@ note_left(struct node *n, const struct addresses *before, rk_index index)
 	for (i = 0; i < before->count; i++) {
 		const struct member_address *a = &before->members[i];
 
-		if (addresses_find(now, a->id) != NULL)
+		if (addresses_find(now, a->id) != nullptr)
 			continue;
 		addresses_remove(&m->seen, a->id);
 		versions_left(n, a->id);
 		roles_left(n, a->id);
 		l = find_left(m, a->id);
-		if (l != NULL || m->left_count == LIMIT_MEMBERS)
-			forget_left(m, l != NULL ? l : &m->left[0]);
+		if (l != nullptr || m->left_count == LIMIT_MEMBERS)
+			forget_left(m, l != nullptr ? l : &m->left[0]);
 		m->left[m->left_count] = (struct left){*a, index};
 		if (index == 0)
 			m->left[m->left_count].was.incarnation[0] = '\0';
@@ -114,7 +114,7 @@ note_left(struct node *n, const struct addresses *before, rk_index index)
 	}
 	for (i = 0; i < now->count; i++) {
 		l = find_left(m, now->members[i].id);
-		if (l != NULL)
+		if (l != nullptr)
 			forget_left(m, l);
 	}
 }
@@ -126,7 +126,7 @@ resolve(struct node *n, const struct addresses *a)
 {
 	size_t i;
 
-	for (i = 0; n->out != NULL && i < a->count; i++)
+	for (i = 0; n->out != nullptr && i < a->count; i++)
 		outbound_resolve(n->out, a->members[i].url, true);
 }
 
@@ -139,7 +139,7 @@ publish(struct node *n, rk_index index)
 
 	n->addresses = top(m)->addresses;
 	if (m->own_url[0] != '\0' &&
-	    addresses_find(&n->addresses, n->self.id) != NULL)
+	    addresses_find(&n->addresses, n->self.id) != nullptr)
 		addresses_set(&n->addresses, n->self.id, m->own_url);
 	note_left(n, &before, index);
 	resolve(n, &n->addresses);
@@ -176,7 +176,7 @@ members_was_listed(const struct node *n)
 		/* A configuration that is not committed may be lost. */
 		if (n->members->items[i].index <= core_commit(n->core) &&
 		    addresses_find(&n->members->items[i].addresses,
-				   n->self.id) != NULL)
+				   n->self.id) != nullptr)
 			return true;
 	}
 	return false;
@@ -185,10 +185,10 @@ members_was_listed(const struct node *n)
 const char *
 members_own_url(const struct node *n)
 {
-	const char *url = NULL;
+	const char *url = nullptr;
 	size_t i;
 
-	for (i = n->members->count; i-- > 0 && url == NULL;)
+	for (i = n->members->count; i-- > 0 && url == nullptr;)
 		url = addresses_find(&n->members->items[i].addresses,
 				     n->self.id);
 	return url;
@@ -207,7 +207,7 @@ members_moved(const struct node *n)
 	const char *url =
 		addresses_find(&top(n->members)->addresses, n->self.id);
 
-	return url != NULL && n->members->own_url[0] != '\0' &&
+	return url != nullptr && n->members->own_url[0] != '\0' &&
 	       strcmp(url, n->members->own_url) != 0;
 }
 
@@ -225,7 +225,7 @@ members_truncate(struct node *n, rk_index from)
 static bool
 read_entry(struct node *n, rk_index index, struct addresses *a)
 {
-	struct bytes text = {0}, data = {0};
+	struct bytes text = {}, data = {};
 	struct configuration ignored;
 	struct rk_error err = {.code = RK_OK};
 	struct line line;
@@ -324,8 +324,9 @@ void
 members_encode_own(const struct node *n, const struct configuration *c,
 		   const struct addresses *next, struct bytes *out)
 {
-	struct membership m = {
-		.sets = *c, .addresses = next != NULL ? *next : n->addresses};
+	struct membership m = {.sets = *c,
+			       .addresses =
+				       next != nullptr ? *next : n->addresses};
 
 	member_change_trim(&m);
 	incarnations_record_seen(n, &m.addresses);
@@ -340,9 +341,9 @@ members_url(const struct node *n, rk_id id)
 	const char *url = addresses_find(&n->addresses, id);
 	const struct left *l = find_left(n->members, id);
 
-	if (url != NULL && id_set_contains(&n->members->elsewhere, id))
+	if (url != nullptr && id_set_contains(&n->members->elsewhere, id))
 		return addresses_find(&n->members->listed, id);
-	return url != NULL || l == NULL ? url : l->was.url;
+	return url != nullptr || l == nullptr ? url : l->was.url;
 }
 
 const char *
@@ -350,7 +351,7 @@ members_leader_url(const struct node *n)
 {
 	rk_id leader = core_leader(n->core);
 
-	return leader != 0 ? members_url(n, leader) : NULL;
+	return leader != 0 ? members_url(n, leader) : nullptr;
 }
 
 bool
@@ -358,7 +359,7 @@ members_was_removed(const struct node *n, const struct change_spec *w)
 {
 	const struct left *l = find_left(n->members, w->id);
 
-	if (l == NULL || w->incarnation[0] == '\0')
+	if (l == nullptr || w->incarnation[0] == '\0')
 		return false;
 	if (l->was.incarnation[0] != '\0')
 		return strcmp(l->was.incarnation, w->incarnation) == 0;

@@ -20,7 +20,7 @@ void members_free(struct members *m);
  * order. */
 void members_push(struct node *n, rk_index index, const struct addresses *a);
 /* Whether a committed configuration lists this member; and its URL in the
- * newest configuration that lists it, or NULL. */
+ * newest configuration that lists it, or null. */
 bool members_was_listed(const struct node *n);
 const char *members_own_url(const struct node *n);
 
@@ -42,14 +42,14 @@ const struct addresses *members_at(struct node *n, rk_index index);
 struct beginning members_kept(struct node *n);
 
 /* Write the data of a configuration entry that the core makes: the sets of `c`,
- * and addresses from `next`, or the current ones if `next` is NULL. */
+ * and addresses from `next`, or the current ones if `next` is null. */
 void members_encode_own(const struct node *n, const struct configuration *c,
 			const struct addresses *next, struct bytes *out);
 
 /* The URL of a member, also of one that was just removed and must be notified;
- * NULL: not known. */
+ * null: not known. */
 const char *members_url(const struct node *n, rk_id id);
-/* The leader's URL, or NULL. */
+/* The leader's URL, or null. */
 const char *members_leader_url(const struct node *n);
 /* Whether the member that asks to be added has been removed: its directory was,
  * or, if that is not known, its id was removed after it began to ask. Only the

@@ -34,7 +34,7 @@ peers_free(struct peers *p)
 {
 	size_t i;
 
-	if (p == NULL)
+	if (p == nullptr)
 		return;
 	for (i = 0; i < p->early_count; i++)
 		peer_message_close(&p->early[i].message);

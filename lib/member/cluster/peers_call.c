@@ -39,7 +39,7 @@ struct peer_call {
 	bool has_moved;
 };
 
-/* The pointer to `c` in a list; NULL is after the last. */
+/* The pointer to `c` in a list; null is after the last. */
 static struct peer_call **
 place_of(struct peer_call **at, const struct peer_call *c)
 {
@@ -55,18 +55,18 @@ add_append(struct peers *p, struct peer_call *call, const struct message *m)
 	bool continues = false;
 	struct peer_call *c;
 
-	for (c = p->appends; c != NULL; c = c->next) {
+	for (c = p->appends; c != nullptr; c = c->next) {
 		if (c->sent.to == m->to)
 			continues = !c->is_stale && c->stream == m->stream &&
 				    c->end == m->as.append.prev.index + 1 &&
 				    m->held.index == 0;
 	}
-	for (c = p->appends; c != NULL && !continues; c = c->next)
+	for (c = p->appends; c != nullptr && !continues; c = c->next)
 		c->is_stale |= c->sent.to == m->to;
 	call->continues = continues;
 	call->term = m->term;
 	call->end = m->as.append.prev.index + 1 + m->as.append.count;
-	*place_of(&p->appends, NULL) = call;
+	*place_of(&p->appends, nullptr) = call;
 	return continues;
 }
 
@@ -76,7 +76,7 @@ progress_due_ms(const struct node *n)
 {
 	const struct peers *p = n->peers;
 
-	if (p->appends == NULL)
+	if (p->appends == nullptr)
 		return 0;
 	return (p->appends->sent_ms > p->checked_ms ? p->appends->sent_ms
 						    : p->checked_ms) +
@@ -108,7 +108,7 @@ step_progress(struct node *n, struct peer_call *c)
 				.request = c->number,
 				.moved_ms = moved_ms < n->now_ms ? moved_ms
 								 : n->now_ms,
-				.is_narrow = url != NULL &&
+				.is_narrow = url != nullptr &&
 					     outbound_is_narrow(n->out, url)}};
 
 	if (moved_ms <= c->sent_ms)
@@ -116,7 +116,7 @@ step_progress(struct node *n, struct peer_call *c)
 	c->has_moved = true;
 	if (!id_set_contains(&n->peers->failed_twice, c->sent.to))
 		exchange_note_moved(n, &c->sent, ev.as.progress.moved_ms);
-	node_step(n, &ev, NULL);
+	node_step(n, &ev, nullptr);
 }
 
 /* Tell the core which appends are moving. Cancel large ones that it has given
@@ -129,7 +129,7 @@ check_progress(struct node *n)
 	if (progress_due_ms(n) == 0 || progress_due_ms(n) > n->now_ms)
 		return;
 	n->peers->checked_ms = n->now_ms;
-	for (c = n->peers->appends; c != NULL; c = next) {
+	for (c = n->peers->appends; c != nullptr; c = next) {
 		next = c->next;
 		c->is_stale |=
 			!node_is_leader(n) || c->term != core_term(n->core);
@@ -162,7 +162,7 @@ report_failures(struct node *n)
 
 	while (p->failed_count != 0) {
 		ev.as.unreachable = p->failed[--p->failed_count];
-		node_step(n, &ev, NULL);
+		node_step(n, &ev, nullptr);
 	}
 }
 
@@ -185,7 +185,7 @@ receive(struct node *n, const struct peer_call *c, struct peer_message *m)
 	if (!bootstrap_hold_vote(n, &m->message) &&
 	    incarnations_may_step_reply(n, &m->message) &&
 	    !witness_discards(n, &m->message))
-		rc = node_step(n, &ev, NULL);
+		rc = node_step(n, &ev, nullptr);
 	if (rc == CORE_INVALID)
 		peers_report_far_term(n, &m->message);
 	else
@@ -303,28 +303,28 @@ append_body(struct node *n, const struct message_append *a,
 	rk_index from = a->prev.index + 1, to = from + a->count;
 	rk_term term = a->runs[a->run_count - 1].term;
 	struct peers *p = n->peers;
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	struct payload *body;
 	rk_index next = from;
 	enum rk_code rc;
 
-	if (p->body != NULL && p->body_from == from && p->body_to == to &&
+	if (p->body != nullptr && p->body_from == from && p->body_to == to &&
 	    p->body_term == term)
 		return payload_ref(p->body);
 	body = tail_share(&n->tail, from, to);
 	/* Allocate once: a buffer that grows is copied, and leaves holes in
 	 * the heap. */
-	if (body == NULL)
+	if (body == nullptr)
 		bytes_reserve(&lines, body_room(a));
-	while (body == NULL && next < to) {
+	while (body == nullptr && next < to) {
 		rc = node_read_lines(n, next, to, SIZE_MAX, &lines, &next, err);
 		if (rc) {
 			bytes_close(&lines);
-			return NULL;
+			return nullptr;
 		}
 	}
 	payload_unref(p->body);
-	p->body = body != NULL ? body : payload_new_take(&lines);
+	p->body = body != nullptr ? body : payload_new_take(&lines);
 	p->body_from = from;
 	p->body_to = to;
 	p->body_term = term;
@@ -338,11 +338,11 @@ static bool
 is_crowded(const struct node *n, rk_id to)
 {
 	const uint64_t interval_ms = n->settings.core.heartbeat_interval_ms;
-	const struct peer_call *c, *oldest = NULL, *newest = NULL;
+	const struct peer_call *c, *oldest = nullptr, *newest = nullptr;
 
-	for (c = n->peers->heartbeats; c != NULL; c = c->next) {
+	for (c = n->peers->heartbeats; c != nullptr; c = c->next) {
 		if (c->sent.to == to) {
-			oldest = oldest != NULL ? oldest : c;
+			oldest = oldest != nullptr ? oldest : c;
 			newest = c;
 		}
 	}
@@ -367,7 +367,7 @@ peer_call(struct node *n, const struct effect_send *send)
 	struct peer_call *call;
 	struct rk_error err;
 
-	if (members_url(n, m->to) == NULL ||
+	if (members_url(n, m->to) == nullptr ||
 	    (m->type == MESSAGE_VOTE && !incarnations_try_campaign(n))) {
 		peer_call_failed(n, m->to, m->stream, m->request);
 		return;
@@ -376,7 +376,7 @@ peer_call(struct node *n, const struct effect_send *send)
 		return;
 	if (m->type == MESSAGE_APPEND && m->as.append.count != 0) {
 		request.payload = append_body(n, &m->as.append, &err);
-		if (request.payload == NULL) {
+		if (request.payload == nullptr) {
 			/* RK_ABSENT: the entries were compacted meanwhile, and
 			 * the stream will notice. After other errors the log
 			 * cannot be read, and only another leader can send
@@ -395,7 +395,7 @@ peer_call(struct node *n, const struct effect_send *send)
 	request.user = call;
 	if (m->type == MESSAGE_HEARTBEAT) {
 		call->heartbeat = *send;
-		*place_of(&n->peers->heartbeats, NULL) = call;
+		*place_of(&n->peers->heartbeats, nullptr) = call;
 	}
 	if (m->type == MESSAGE_APPEND && add_append(n->peers, call, m))
 		request.order = OUTBOUND_SHOULD_FOLLOW;

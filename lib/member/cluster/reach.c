@@ -99,7 +99,7 @@ span_ms(const struct node *n, unsigned halves)
 	return halves * n->settings.core.election_timeout_max_ms / 2;
 }
 
-/* NULL: there is none. An id of 0 finds a free slot. */
+/* Null: there is none. An id of 0 finds a free slot. */
 static struct target *
 find(const struct node *n, rk_id id)
 {
@@ -109,13 +109,14 @@ find(const struct node *n, rk_id id)
 		if (t->id == id)
 			return t;
 	}
-	return NULL;
+	return nullptr;
 }
 
 static struct target *
 find_leader(const struct node *n)
 {
-	return core_leader(n->core) != 0 ? find(n, core_leader(n->core)) : NULL;
+	return core_leader(n->core) != 0 ? find(n, core_leader(n->core))
+					 : nullptr;
 }
 
 /* ---- the result of a probe ---- */
@@ -244,7 +245,7 @@ names(const struct outbound_call *call, const char *header, rk_id id)
 	const char *text = outbound_reply_header(call, header);
 	rk_id named;
 
-	return text != NULL &&
+	return text != nullptr &&
 	       bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &named) &&
 	       named == id;
 }
@@ -256,9 +257,9 @@ on_answer(void *user, struct outbound_call *call,
 	struct target *t = user;
 	struct rk_error err;
 
-	t->call = NULL;
+	t->call = nullptr;
 	if (reply->outcome == OUTBOUND_CANCELLED ||
-	    members_url(t->node, t->id) == NULL)
+	    members_url(t->node, t->id) == nullptr)
 		return;
 	if (reply->outcome != OUTBOUND_OK) {
 		fail(t, reply->why,
@@ -268,7 +269,7 @@ on_answer(void *user, struct outbound_call *call,
 			     : PATIENCE);
 	} else if (reply->status != 200 && reply->status != 503) {
 		/* 503 only means that it knows no leader. */
-		problem_decode(reply->status, reply->body, &err, NULL);
+		problem_decode(reply->status, reply->body, &err, nullptr);
 		fail(t, err.text, PATIENCE);
 	} else if (!names(call, "Raft-Node", t->id) ||
 		   (t == find_leader(t->node) &&
@@ -287,7 +288,7 @@ probe(struct target *t)
 {
 	struct node *n = t->node;
 	char padding[PADDING_BYTES];
-	const char *const headers[] = {"Connection: close", padding, NULL};
+	const char *const headers[] = {"Connection: close", padding, nullptr};
 
 	snprintf(padding, sizeof padding, "Raft-Padding: %0*d",
 		 PADDING_BYTES - 16, 0);
@@ -310,13 +311,14 @@ static uint64_t
 expected_ms(const struct target *t)
 {
 	const struct target *leader = find_leader(t->node);
-	const uint64_t trip_ms = leader != NULL ? leader->trip_ms : t->trip_ms;
+	const uint64_t trip_ms =
+		leader != nullptr ? leader->trip_ms : t->trip_ms;
 
 	return t->took_ms > PROBE_TRIPS * trip_ms ? t->took_ms
 						  : PROBE_TRIPS * trip_ms;
 }
 
-/* What the network does to the probe in flight; NULL: no harm so far. A host's
+/* What the network does to the probe in flight; null: no harm so far. A host's
  * kernel answers at once, however busy the member is. */
 static const char *
 find_harm(const struct target *t)
@@ -328,12 +330,12 @@ find_harm(const struct target *t)
 	if (!outbound_awaits_kernel(t->call))
 		return outbound_resent(t->call) >= RESENT_MAX
 			       ? "many packets are lost"
-			       : NULL;
+			       : nullptr;
 	if (!outbound_was_sent(t->call) && wait_ms > CONNECT_WAIT_MAX_MS)
 		wait_ms = CONNECT_WAIT_MAX_MS;
 	if (t->node->now_ms <
 	    outbound_moved_ms(t->call) + expected_ms(t) + wait_ms)
-		return NULL;
+		return nullptr;
 	return outbound_was_sent(t->call) ? "large packets do not arrive"
 					  : OUTBOUND_CONNECT_LATE;
 }
@@ -341,7 +343,7 @@ find_harm(const struct target *t)
 static void
 stop(struct target *t)
 {
-	if (t->call != NULL)
+	if (t->call != nullptr)
 		outbound_cancel(t->call);
 	clear_failures(t);
 }
@@ -357,7 +359,7 @@ advance(struct target *t)
 
 	if (r->list_ms == 0 || !is_listed ||
 	    n->now_ms >= r->list_ms + span_ms(n, LIST_LIFE)) {
-		if (is_failing(t) || t->call != NULL ||
+		if (is_failing(t) || t->call != nullptr ||
 		    id_set_contains(&n->down, t->id))
 			t->next_ms = 0;
 		stop(t);
@@ -366,12 +368,12 @@ advance(struct target *t)
 			id_set_remove(&n->reach->own.reaches, t->id);
 		return;
 	}
-	harm = t->call != NULL ? find_harm(t) : NULL;
-	if (harm != NULL) {
+	harm = t->call != nullptr ? find_harm(t) : nullptr;
+	if (harm != nullptr) {
 		outbound_cancel(t->call);
 		fail(t, harm, PATIENCE);
 	}
-	if (t->call == NULL && n->now_ms >= t->next_ms &&
+	if (t->call == nullptr && n->now_ms >= t->next_ms &&
 	    n->now_ms < r->list_ms + span_ms(n, 1))
 		probe(t);
 }
@@ -382,14 +384,14 @@ doubt(struct target *t)
 	const uint64_t soon_ms = t->sent_ms + span_ms(t->node, 2) +
 				 DOUBT_FACTOR * expected_ms(t);
 
-	if (!is_failing(t) && t->call == NULL && soon_ms < t->next_ms)
+	if (!is_failing(t) && t->call == nullptr && soon_ms < t->next_ms)
 		t->next_ms = soon_ms;
 }
 
 void
 reach_doubt_leader(struct node *n)
 {
-	if (find_leader(n) != NULL)
+	if (find_leader(n) != nullptr)
 		doubt(find_leader(n));
 }
 
@@ -398,7 +400,7 @@ reach_note_reply(struct node *n, rk_id from, const struct outbound_reply *reply)
 {
 	struct target *t = find(n, from);
 
-	if (t != NULL)
+	if (t != nullptr)
 		t->trip_ms = reply->outcome == OUTBOUND_OK
 				     ? reply->elapsed_us / 1000
 				     : 0;
@@ -419,7 +421,7 @@ follow_voters(struct node *n)
 	for (; t < n->reach->targets + LIMIT_MEMBERS; t++) {
 		if (t->id == 0 ||
 		    (is_voter && configuration_is_voter(c, t->id) &&
-		     members_url(n, t->id) != NULL))
+		     members_url(n, t->id) != nullptr))
 			continue;
 		stop(t);
 		id_set_remove(&n->reach->own.reaches, t->id);
@@ -429,7 +431,7 @@ follow_voters(struct node *n)
 		const rk_id id = n->addresses.members[i].id;
 
 		if (id != n->self.id && configuration_is_voter(c, id) &&
-		    find(n, id) == NULL)
+		    find(n, id) == nullptr)
 			*find(n, 0) = (struct target){.node = n, .id = id};
 	}
 }
@@ -459,7 +461,7 @@ make_list(struct node *n)
 	r->list.reaches.count = 0;
 	for (p = s.streams; p < s.streams + s.stream_count; p++) {
 		t = find(n, p->peer);
-		if (t == NULL)
+		if (t == nullptr)
 			continue;
 		heard_ms = p->contact_ms != 0 ? p->contact_ms : p->since_ms;
 		if (id_set_contains(&n->down, p->peer) ||
@@ -504,10 +506,10 @@ reach_contacts(const struct node *n, enum message_type type)
 	const struct reach *r = n->reach;
 
 	if (r->list_term != core_term(n->core))
-		return NULL;
+		return nullptr;
 	if (type == MESSAGE_HEARTBEAT)
 		return &r->list;
-	return type == MESSAGE_HEARTBEAT_REPLY ? &r->own : NULL;
+	return type == MESSAGE_HEARTBEAT_REPLY ? &r->own : nullptr;
 }
 
 void
@@ -517,7 +519,7 @@ reach_hear(struct node *n, const struct peer_message *pm)
 	struct reach *r = n->reach;
 	struct target *t = find(n, m->from);
 
-	if (m->term != core_term(n->core) || t == NULL)
+	if (m->term != core_term(n->core) || t == nullptr)
 		return;
 	if (m->type == MESSAGE_HEARTBEAT_REPLY) {
 		t->said = pm->contacts;
@@ -544,7 +546,7 @@ reach_of(const struct node *n, rk_id id)
 
 	if (id == n->self.id)
 		return &n->reach->own;
-	return t != NULL ? &t->said : &none;
+	return t != nullptr ? &t->said : &none;
 }
 
 const char *
@@ -554,7 +556,7 @@ reach_trouble(const struct node *n, char *text, size_t size)
 	char members[SPACE_NAMES_BYTES];
 
 	if (misses->count == 0)
-		return NULL;
+		return nullptr;
 	space_name_members(misses, members);
 	snprintf(text, size, "cannot reach %s: %s", members,
 		 find(n, misses->ids[0])->why);

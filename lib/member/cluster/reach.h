@@ -26,7 +26,7 @@ void reach_doubt_leader(struct node *n);
 void reach_note_reply(struct node *n, rk_id from,
 		      const struct outbound_reply *reply);
 
-/* What to say in a heartbeat or its reply; NULL: nothing. */
+/* What to say in a heartbeat or its reply; null: nothing. */
 const struct peer_contacts *reach_contacts(const struct node *n,
 					   enum message_type type);
 /* Note what an accepted heartbeat or its reply says. */
@@ -36,7 +36,7 @@ void reach_hear(struct node *n, const struct peer_message *m);
  * others. Without a result, a voter is in neither list. */
 const struct peer_contacts *reach_of(const struct node *n, rk_id id);
 
-/* The voters that this member cannot reach, and why; NULL: there are none. */
+/* The voters that this member cannot reach, and why; null: there are none. */
 const char *reach_trouble(const struct node *n, char *text, size_t size);
 
 #endif /* MEMBER_CLUSTER_REACH_H */

@@ -114,8 +114,8 @@ explain_replacement(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 		snprintf(text, MEMBERS_TROUBLE_BYTES,
 			 "the cluster knows member %" PRIu64 " by another "
 			 "data directory%s%s, and this one is new; to "
-			 "add it: raft-member remove %" PRIu64
-				 MEMBERS_KEEP_ADVICE
+			 "add it: raft-member remove "
+			 "%" PRIu64 MEMBERS_KEEP_ADVICE
 			 ", then raft-member add %" PRIu64 " %s",
 			 id, known_as[0] != '\0' ? ", incarnation " : "",
 			 known_as, id, id,
@@ -130,7 +130,7 @@ standing_trouble(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 
 	if (diverged_last(n) != 0 && standing_of(n) == STANDING_MEMBER)
 		return diverged_trouble(n, text);
-	if (!n->members->replaced && claimed != NULL)
+	if (!n->members->replaced && claimed != nullptr)
 		return claimed;
 	switch (standing_of(n)) {
 	case STANDING_MEMBER:
@@ -251,7 +251,7 @@ on_answer(void *user, struct outbound_call *call,
 	    members_decode(reply->body, &sets, &members, &err))
 		return;
 	self = addresses_member(&members, n->self.id);
-	if (self == NULL) {
+	if (self == nullptr) {
 		m->told_removed = true;
 	} else if (self->incarnation[0] != '\0' &&
 		   strcmp(self->incarnation, n->self.incarnation) != 0) {

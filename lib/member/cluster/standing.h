@@ -18,7 +18,7 @@ enum standing standing_of(const struct node *n);
  * member leads. */
 bool standing_is_outside(const struct node *n);
 const char *standing_name(enum standing standing); /* The role in the status. */
-/* The problem and what to do, for people; NULL if there is none. The result may
+/* The problem and what to do, for people; null if there is none. The result may
  * point to `text`. */
 #define MEMBERS_TROUBLE_BYTES 600
 const char *standing_trouble(const struct node *n,

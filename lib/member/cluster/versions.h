@@ -34,15 +34,16 @@ uint64_t versions_reported(const struct node *n, rk_id id);
 /* Whether a member that knows the version `known` may take part. If not, it was
  * started with a program that is too old: it would not understand the log, and
  * as a leader would undo what the newer version has done. */
-RK_CHECKED enum rk_code versions_accept(const struct node *n, rk_id from,
-					uint64_t known, struct rk_error *err);
+[[nodiscard]] enum rk_code versions_accept(const struct node *n, rk_id from,
+					   uint64_t known,
+					   struct rk_error *err);
 
 /* RK_REJECTED if a member that does not know the cluster version in use asks to
  * be added, or is to become a voter. */
-RK_CHECKED enum rk_code versions_check(const struct node *n,
-				       const struct change_spec *w,
-				       const struct membership *before,
-				       const struct membership *after,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code versions_check(const struct node *n,
+					  const struct change_spec *w,
+					  const struct membership *before,
+					  const struct membership *after,
+					  struct rk_error *err);
 
 #endif /* MEMBER_CLUSTER_VERSIONS_H */

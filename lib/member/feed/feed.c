@@ -59,11 +59,11 @@ run_from_empty(struct node *n)
 	struct rk_error ignored;
 
 	if (first <= 1) {
-		feed_run_from(n, &(struct state_head){0});
+		feed_run_from(n, &(struct state_head){});
 		return;
 	}
 	/* An intact state may load the next time: keep it. */
-	if (n->feed->machine->load != NULL && !n->feed->has_state_file &&
+	if (n->feed->machine->load != nullptr && !n->feed->has_state_file &&
 	    state_file_restore(n->dir, &ignored) == RK_OK) {
 		feed_stop(n, 0);
 		return;
@@ -74,7 +74,7 @@ run_from_empty(struct node *n)
 		 "the machine needs the entries before %" PRIu64
 		 ", which are forgotten%s",
 		 first,
-		 n->feed->machine->load != NULL
+		 n->feed->machine->load != nullptr
 			 ? ", and no other member has sent a state"
 			 : ", as it cannot load a state");
 }
@@ -126,7 +126,7 @@ done_begin(struct feed_job *j)
 			   "the machine resumes after entry %" PRIu64,
 			   j->head.index);
 		feed_run_from(n, &j->head);
-	} else if (f->machine->load != NULL && !f->has_asked) {
+	} else if (f->machine->load != nullptr && !f->has_asked) {
 		if (j->err.code && j->err.code != RK_ABSENT)
 			trace_line(n->trace, TRACE_WARNING,
 				   "the machine's saved state is not used: %s",
@@ -297,7 +297,7 @@ save_discard(struct node *n)
 
 	if (state_file_remove(n->dir, &err))
 		trace_line(n->trace, TRACE_WARNING, "%s", err.text);
-	n->feed->saved = (struct state_head){0};
+	n->feed->saved = (struct state_head){};
 }
 
 static void
@@ -348,7 +348,7 @@ save_tick(struct node *n)
 	if (n->states.is_wanted && !f->is_saving && f->stage == FEED_RUNNING)
 		f->must_save_again = true;
 	n->states.is_wanted = false;
-	if (f->machine->save == NULL || f->is_saving || f->diverged != 0 ||
+	if (f->machine->save == nullptr || f->is_saving || f->diverged != 0 ||
 	    f->looks_for_skips || f->stage != FEED_RUNNING ||
 	    n->now_ms < f->save_ms || !save_is_due(n))
 		return;
@@ -368,7 +368,7 @@ feed_mark_suspect(struct node *n)
 
 	if (n->feed->saved.index != 0 && state_file_quarantine(n->dir, &err))
 		trace_line(n->trace, TRACE_WARNING, "%s", err.text);
-	n->feed->saved = (struct state_head){0};
+	n->feed->saved = (struct state_head){};
 }
 
 rk_index
@@ -378,7 +378,7 @@ feed_first_needed(const struct node *n)
 
 	/* A machine that lacks entries must restart, and the leader's machine
 	 * replies to clients. */
-	if (n->feed != NULL && n->feed->done < saved)
+	if (n->feed != nullptr && n->feed->done < saved)
 		return n->feed->done + 1;
 	return saved + 1;
 }
@@ -386,7 +386,7 @@ feed_first_needed(const struct node *n)
 bool
 feed_needs_all(const struct node *n)
 {
-	return n->feed != NULL && n->feed->machine->save == NULL;
+	return n->feed != nullptr && n->feed->machine->save == nullptr;
 }
 
 enum rk_code
@@ -511,7 +511,7 @@ skips_tick(struct node *n)
 
 	/* The machine may have started from the state of a member that is
 	 * ahead. It does not see the keys in the entries up to there. */
-	if (keys == NULL ||
+	if (keys == nullptr ||
 	    (f->stage == FEED_RUNNING
 		     ? !f->looks_for_skips || applied < f->loaded ||
 			       applied < f->knows_skips
@@ -534,8 +534,8 @@ feed_open(struct node *n, const struct rk_machine *machine, int event_fd,
 {
 	struct feed *f;
 
-	n->self.saved = machine != NULL ? 0 : LIMIT_NUMBER;
-	if (machine == NULL)
+	n->self.saved = machine != nullptr ? 0 : LIMIT_NUMBER;
+	if (machine == nullptr)
 		return RK_OK;
 	f = n->feed = mem_alloc(1, sizeof *n->feed);
 	f->machine = machine;
@@ -550,11 +550,11 @@ feed_close(struct node *n)
 {
 	struct feed *f = n->feed;
 
-	if (f == NULL)
+	if (f == nullptr)
 		return;
 	restore_close(f);
 	atomic_store(&f->state.is_closing, true);
-	if (f->machine->stop != NULL)
+	if (f->machine->stop != nullptr)
 		f->machine->stop(f->machine->user);
 	janitor_close(f->reader);
 	janitor_close(f->thread);
@@ -562,7 +562,7 @@ feed_close(struct node *n)
 	kept_free(f->kept);
 	mem_free(f->skips.items);
 	mem_free(f);
-	n->feed = NULL;
+	n->feed = nullptr;
 }
 
 void
@@ -570,7 +570,7 @@ feed_tick(struct node *n)
 {
 	struct feed *f = n->feed;
 
-	if (f == NULL || n->ending.is_closing)
+	if (f == nullptr || n->ending.is_closing)
 		return;
 	janitor_poll(f->reader);
 	janitor_poll(f->thread);
@@ -596,7 +596,7 @@ feed_deadline_ms(const struct node *n)
 	const struct feed *f = n->feed;
 	uint64_t next_ms;
 
-	if (f == NULL)
+	if (f == nullptr)
 		return 0;
 	next_ms = f->stage == FEED_ASKING ? restore_deadline_ms(n)
 					  : compare_deadline_ms(n);
@@ -613,13 +613,13 @@ feed_deadline_ms(const struct node *n)
 bool
 feed_has_applied(const struct node *n, rk_index index)
 {
-	return n->feed == NULL || n->feed->done >= index;
+	return n->feed == nullptr || n->feed->done >= index;
 }
 
 bool
 feed_reply(const struct node *n, rk_index index, struct slice *reply)
 {
-	return n->feed != NULL && kept_find(n->feed->kept, index, reply);
+	return n->feed != nullptr && kept_find(n->feed->kept, index, reply);
 }
 
 bool
@@ -627,7 +627,7 @@ feed_progress(const struct node *n, struct feed_progress *progress)
 {
 	const struct feed *f = n->feed;
 
-	if (f == NULL)
+	if (f == nullptr)
 		return false;
 	progress->done = f->done;
 	progress->failed = f->stage == FEED_HALTED ? f->failed : 0;
@@ -639,16 +639,16 @@ feed_error(const struct node *n)
 {
 	const struct feed *f = n->feed;
 
-	if (f == NULL)
-		return NULL;
+	if (f == nullptr)
+		return nullptr;
 	if (f->diverged != 0)
 		return f->diverged_text;
-	return f->error[0] != '\0' ? f->error : NULL;
+	return f->error[0] != '\0' ? f->error : nullptr;
 }
 
 bool
 feed_refuses(const struct node *n, struct slice data)
 {
-	return n->feed != NULL && n->feed->machine->takes_lines &&
-	       data.len != 0 && memchr(data.data, '\n', data.len) != NULL;
+	return n->feed != nullptr && n->feed->machine->takes_lines &&
+	       data.len != 0 && memchr(data.data, '\n', data.len) != nullptr;
 }

@@ -16,9 +16,9 @@
 #include "member/node/node.h"
 #include "raftkit_machine.h"
 
-RK_CHECKED enum rk_code feed_open(struct node *n,
-				  const struct rk_machine *machine,
-				  int event_fd, struct rk_error *err);
+[[nodiscard]] enum rk_code feed_open(struct node *n,
+				     const struct rk_machine *machine,
+				     int event_fd, struct rk_error *err);
 /* Joins the thread once the machine has finished its current work. */
 void feed_close(struct node *n);
 
@@ -41,7 +41,7 @@ struct feed_progress {
 };
 bool feed_progress(const struct node *n, struct feed_progress *progress);
 
-/* Why this member's machine has stopped applying entries; NULL: it has not. */
+/* Why this member's machine has stopped applying entries; null: it has not. */
 const char *feed_error(const struct node *n);
 
 /* Whether clients should ask another member for their replies. */
@@ -53,8 +53,9 @@ bool feed_refuses(const struct node *n, struct slice data);
 /* For a leader: whether the entries before `first` can be forgotten.
  * RK_REJECTED: machines need them at their next start; `*may_come` is set if
  * they are saving their states. */
-RK_CHECKED enum rk_code feed_may_forget(struct node *n, rk_index first,
-					bool *may_come, struct rk_error *err);
+[[nodiscard]] enum rk_code feed_may_forget(struct node *n, rk_index first,
+					   bool *may_come,
+					   struct rk_error *err);
 /* Whether this member has a machine that cannot save its state. */
 bool feed_needs_all(const struct node *n);
 /* All entries before this one can be forgotten. */

@@ -31,17 +31,17 @@ compare_handle(struct node *n, struct inbound_request *r)
 {
 	const char *text = inbound_query(r, "at");
 	struct feed *f = n->feed;
-	struct bytes body = {0};
+	struct bytes body = {};
 	uint64_t at, sum;
 
-	if (text == NULL ||
+	if (text == nullptr ||
 	    !bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &at)) {
-		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, nullptr,
 			      "at: not an index");
 		return;
 	}
-	if (f == NULL || f->stage != FEED_RUNNING) {
-		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL,
+	if (f == nullptr || f->stage != FEED_RUNNING) {
+		reply_problem(n, r, PROBLEM_NOT_FOUND, nullptr,
 			      "no machine is running here");
 		return;
 	}
@@ -59,7 +59,7 @@ compare_handle(struct node *n, struct inbound_request *r)
 
 /* ---- requests to other members ---- */
 
-/* The peer's sum after the entry `at` is `sum`; NULL: it was evicted. */
+/* The peer's sum after the entry `at` is `sum`; null: it was evicted. */
 static void
 compare_sum(const struct feed *f, struct feed_peer *r, rk_index at,
 	    const char *sum)
@@ -70,10 +70,10 @@ compare_sum(const struct feed *f, struct feed_peer *r, rk_index at,
 	if (!kept_sum(f->kept, at, &own))
 		return;
 	snprintf(text, sizeof text, "%016" PRIx64, own);
-	if (sum == NULL || strcmp(sum, text) == 0) {
+	if (sum == nullptr || strcmp(sum, text) == 0) {
 		if (at > r->same)
 			r->same = at;
-		if (sum != NULL && at >= r->differs)
+		if (sum != nullptr && at >= r->differs)
 			r->differs = 0;
 	} else if (r->differs == 0 || at < r->differs) {
 		r->differs = at;
@@ -96,7 +96,7 @@ read_reply(struct feed_peer *r, struct slice body)
 {
 	struct feed *f = r->node->feed;
 	struct rk_error ignored;
-	const char *sum = NULL;
+	const char *sum = nullptr;
 	uint64_t at, done, skips;
 	json_t *root;
 
@@ -105,7 +105,7 @@ read_reply(struct feed_peer *r, struct slice body)
 	if (json_get_u64(root, "at", LIMIT_NUMBER, &at, &ignored) == RK_OK &&
 	    json_get_u64(root, "done", LIMIT_NUMBER, &done, &ignored) ==
 		    RK_OK) {
-		if (json_object_get(root, "sum") != NULL &&
+		if (json_object_get(root, "sum") != nullptr &&
 		    json_get_text(root, "sum", &sum, &ignored))
 			sum = "";
 		if (done < r->done) /* Its machine has restarted. */
@@ -299,7 +299,8 @@ feed_is_stuck(const struct node *n)
 {
 	const struct feed *f = n->feed;
 
-	return f != NULL && f->mark != 0 && n->now_ms - f->mark_ms >= STUCK_MS;
+	return f != nullptr && f->mark != 0 &&
+	       n->now_ms - f->mark_ms >= STUCK_MS;
 }
 
 static void
@@ -325,7 +326,7 @@ transfer_if_stuck(struct node *n)
 	    n->now_ms < f->transfer_ms)
 		return;
 	f->transfer_ms = n->now_ms + PAUSE_MS;
-	if (!node_step(n, &ev, NULL))
+	if (!node_step(n, &ev, nullptr))
 		trace_line(n->trace, TRACE_WARNING,
 			   "the machine cannot reach entry %" PRIu64
 			   ": handing leadership over to member %" PRIu64,

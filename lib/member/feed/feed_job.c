@@ -42,7 +42,7 @@ read_entries(struct feed_job *j)
 {
 	struct bytes *data = &j->data;
 	size_t at, offset = 0, i;
-	struct line line = {0};
+	struct line line = {};
 	struct rk_entry *e;
 	rk_index skipped;
 
@@ -116,7 +116,8 @@ write_name(char out[STATE_NAME_BYTES], const char *name)
 {
 	size_t i;
 
-	for (i = 0; name != NULL && name[i] != '\0' && i + 1 < STATE_NAME_BYTES;
+	for (i = 0;
+	     name != nullptr && name[i] != '\0' && i + 1 < STATE_NAME_BYTES;
 	     i++)
 		out[i] = name[i] > ' ' && name[i] <= '~' ? name[i] : '_';
 	out[i] = '\0';
@@ -167,7 +168,7 @@ run_begin(struct feed_job *j)
 	j->state->is_broken = false;
 	j->state->sum = 0;
 	j->rc = begin(j);
-	if (j->rc || j->machine->load == NULL)
+	if (j->rc || j->machine->load == nullptr)
 		return;
 	rc = state_file_open(j->dir, &j->head, &fd, &j->err);
 	j->has_state_file = !rc;
@@ -179,7 +180,7 @@ run_begin(struct feed_job *j)
 		j->state->sum = j->head.sum;
 		return;
 	}
-	j->head = (struct state_head){0};
+	j->head = (struct state_head){};
 	if (rc != RK_ABSENT) /* The state may be partly loaded. */
 		j->rc = begin(j);
 }

@@ -177,9 +177,10 @@ void feed_job_submit(struct feed_job *j, bool reads_ahead);
 
 /* RK_REJECTED unless `machine` can start from this state, with the entries from
  * `first` on. */
-RK_CHECKED enum rk_code feed_check_state(const struct rk_machine *machine,
-					 const struct state_head *head,
-					 rk_index first, struct rk_error *err);
+[[nodiscard]] enum rk_code feed_check_state(const struct rk_machine *machine,
+					    const struct state_head *head,
+					    rk_index first,
+					    struct rk_error *err);
 
 /* ---- feed_restore.c ---- */
 

@@ -66,7 +66,7 @@ restore_handle(struct node *n, struct inbound_request *r)
 	enum rk_code rc = RK_ABSENT;
 
 	s->trace = n->trace;
-	if (f != NULL && f->saved.index != 0 && f->diverged == 0)
+	if (f != nullptr && f->saved.index != 0 && f->diverged == 0)
 		rc = state_file_send(n->dir, &s->fd, &s->bytes, &err);
 	if (!rc) {
 		reply_add_headers(n, r);
@@ -76,13 +76,13 @@ restore_handle(struct node *n, struct inbound_request *r)
 		return;
 	}
 	mem_free(s);
-	if (f != NULL && f->machine->save != NULL && f->stage == FEED_RUNNING &&
-	    f->diverged == 0 && f->done != 0) {
+	if (f != nullptr && f->machine->save != nullptr &&
+	    f->stage == FEED_RUNNING && f->diverged == 0 && f->done != 0) {
 		f->must_save = true;
-		reply_problem(n, r, PROBLEM_BUSY, NULL,
+		reply_problem(n, r, PROBLEM_BUSY, nullptr,
 			      "the machine is saving its state");
 	} else {
-		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL,
+		reply_problem(n, r, PROBLEM_NOT_FOUND, nullptr,
 			      "there is no saved machine state");
 	}
 }
@@ -106,7 +106,7 @@ end(struct restoring *r, bool has_state)
 {
 	struct node *n = r->node;
 
-	n->feed->restoring = NULL;
+	n->feed->restoring = nullptr;
 	mem_free(r);
 	if (!n->ending.is_closing)
 		feed_restored(n, has_state);
@@ -147,7 +147,7 @@ on_done(void *user, struct outbound_call *call,
 			 reply->status == 200 && !r->err.code && is_usable(r);
 
 	(void)call;
-	r->call = NULL;
+	r->call = nullptr;
 	r->is_saving = r->is_saving ||
 		       (reply->outcome == OUTBOUND_OK && reply->status == 429);
 	if (has_state && state_file_received(n->dir, r->fd, &r->err) == RK_OK) {
@@ -220,9 +220,9 @@ restore_tick(struct node *n)
 {
 	struct restoring *r = n->feed->restoring;
 
-	if (r == NULL)
+	if (r == nullptr)
 		return;
-	if (r->call != NULL) {
+	if (r->call != nullptr) {
 		if (prefers_replay(n))
 			outbound_cancel(r->call);
 		return;
@@ -245,13 +245,13 @@ restore_tick(struct node *n)
 uint64_t
 restore_deadline_ms(const struct node *n)
 {
-	return n->feed->restoring != NULL ? n->now_ms + PAUSE_MS : 0;
+	return n->feed->restoring != nullptr ? n->now_ms + PAUSE_MS : 0;
 }
 
 void
 restore_close(struct feed *f)
 {
-	if (f->restoring != NULL && f->restoring->call != NULL)
+	if (f->restoring != nullptr && f->restoring->call != nullptr)
 		outbound_cancel(f->restoring->call);
 	mem_free(f->restoring);
 }

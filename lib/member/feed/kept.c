@@ -13,7 +13,7 @@
 struct answer {
 	rk_index index;
 	uint64_t sum;
-	uint8_t *data; /* NULL: evicted. */
+	uint8_t *data; /* Null: evicted. */
 	size_t len;
 };
 
@@ -37,7 +37,7 @@ kept_new(void)
 void
 kept_free(struct kept *a)
 {
-	if (a == NULL)
+	if (a == nullptr)
 		return;
 	kept_begin(a, 0, 0);
 	mem_free(a);
@@ -81,7 +81,7 @@ drop_data(struct kept *a)
 
 	a->bytes -= oldest->len;
 	mem_free(oldest->data);
-	oldest->data = NULL;
+	oldest->data = nullptr;
 }
 
 void

@@ -16,7 +16,7 @@
 struct kept;
 
 struct kept *kept_new(void);
-void kept_free(struct kept *a); /* Accepts NULL. */
+void kept_free(struct kept *a); /* Accepts null. */
 
 /* The sum after one more reply. Thread-safe. */
 uint64_t kept_next_sum(uint64_t sum, rk_index index, struct slice answer);

@@ -11,7 +11,7 @@ void
 cursor_close(struct line_cursor *c)
 {
 	bytes_close(&c->lines);
-	*c = (struct line_cursor){.at = 0};
+	*c = (struct line_cursor){};
 }
 
 static enum rk_code
@@ -33,7 +33,7 @@ enum rk_code
 cursor_read(struct line_cursor *c, struct node *n, rk_index index, bool ahead,
 	    struct line *line, const uint8_t **text, struct rk_error *err)
 {
-	struct line skipped = {0};
+	struct line skipped = {};
 
 	if ((index < c->from || index >= c->to) &&
 	    fill(c, n, index, ahead, err))
@@ -59,7 +59,7 @@ enum rk_code
 cursor_read_data(struct node *n, rk_index index, struct bytes *out,
 		 struct rk_error *err)
 {
-	struct line_cursor cursor = {.at = 0};
+	struct line_cursor cursor = {};
 	const uint8_t *ignored;
 	struct line line;
 	enum rk_code rc;

@@ -18,14 +18,14 @@ void cursor_close(struct line_cursor *c);
 
 /* Get the line of an applied entry; `*text` is valid until the next call.
  * `ahead`: the next one is a neighbour, too. */
-RK_CHECKED enum rk_code cursor_read(struct line_cursor *c, struct node *n,
-				    rk_index index, bool ahead,
-				    struct line *line, const uint8_t **text,
-				    struct rk_error *err);
+[[nodiscard]] enum rk_code cursor_read(struct line_cursor *c, struct node *n,
+				       rk_index index, bool ahead,
+				       struct line *line, const uint8_t **text,
+				       struct rk_error *err);
 
 /* Append the data of an applied entry to `out`, unless they are erased. */
-RK_CHECKED enum rk_code cursor_read_data(struct node *n, rk_index index,
-					 struct bytes *out,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code cursor_read_data(struct node *n, rk_index index,
+					    struct bytes *out,
+					    struct rk_error *err);
 
 #endif /* MEMBER_HISTORY_CURSOR_H */

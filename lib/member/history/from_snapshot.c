@@ -7,9 +7,9 @@ from_snapshot_open(const char *dir, const struct snapshot_header *h,
 		   struct sums *sums, struct machine **m, struct rk_error *err)
 {
 	struct slice text = {h->sessions.data, h->sessions.len};
-	bool has_sums = sums != NULL && h->meta.last.index != 0;
-	struct history_files parts = {.count = 0};
-	struct sums whole = {.bytes = 0};
+	bool has_sums = sums != nullptr && h->meta.last.index != 0;
+	struct history_files parts = {};
+	struct sums whole = {};
 	struct sessions *sessions;
 	struct history *history;
 	struct path where;
@@ -44,7 +44,7 @@ void
 from_snapshot_save_sums(const char *dir, const struct snapshot_header *h,
 			struct machine *m)
 {
-	struct sums sums = {0};
+	struct sums sums = {};
 	struct rk_error ignored;
 
 	history_sums(machine_history(m), snapshot_end(h),

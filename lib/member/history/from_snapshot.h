@@ -7,9 +7,9 @@
 #include "disk/store/snapshot.h"
 
 /* `h` is the newest snapshot that is not damaged, or has the index 0: then the
- * machine is empty. `sums` are those of its payload, and are taken over; NULL:
+ * machine is empty. `sums` are those of its payload, and are taken over; null:
  * they are not known. Slow; may be called on any thread. */
-RK_CHECKED enum rk_code
+[[nodiscard]] enum rk_code
 from_snapshot_open(const char *dir, const struct snapshot_header *h,
 		   struct sums *sums, struct machine **m, struct rk_error *err);
 

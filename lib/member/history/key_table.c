@@ -37,7 +37,7 @@
 #define SAVE_RETRY_MS 60000
 
 struct save_job {
-	struct key_writer *writer; /* NULL at first. */
+	struct key_writer *writer; /* Null at first. */
 	rk_index from;
 	struct bytes rows;
 	rk_index upto; /* 0: more rows follow. */
@@ -48,7 +48,7 @@ run_save(void *job, const char *dir, struct rk_error *err)
 {
 	struct save_job *s = job;
 
-	if ((s->writer == NULL &&
+	if ((s->writer == nullptr &&
 	     key_writer_open(dir, s->from, &s->writer, err)) ||
 	    key_writer_add(s->writer, (struct slice){s->rows.data, s->rows.len},
 			   err))
@@ -74,7 +74,7 @@ done_save(struct node *n, void *job, struct rk_error *err)
 		if (!err->code && !k->is_void)
 			n->table.bytes -= k->bytes;
 		key_writer_close(k->writer);
-		k->writer = NULL;
+		k->writer = nullptr;
 		k->is_begun = k->is_void = false;
 	}
 	bytes_close(&s->rows);
@@ -100,7 +100,7 @@ key_save_tick(struct node *n)
 	const struct keys *keys = key_table(n);
 	struct save_job s;
 
-	if (keys == NULL || k->is_busy || n->ending.is_stopping ||
+	if (keys == nullptr || k->is_busy || n->ending.is_stopping ||
 	    (!k->is_begun && !is_due(n, keys)))
 		return;
 	if (!k->is_begun) {
@@ -126,7 +126,7 @@ key_save_drop(struct node *n)
 	k->is_void = k->is_begun;
 	if (k->is_void && !k->is_busy) {
 		key_writer_close(k->writer);
-		k->writer = NULL;
+		k->writer = nullptr;
 		k->is_begun = k->is_void = false;
 	}
 }
@@ -140,17 +140,17 @@ end_load(struct node *n, const struct rk_error *err)
 {
 	struct key_table *t = &n->table;
 
-	if (err != NULL && err->code != RK_ABSENT)
+	if (err != nullptr && err->code != RK_ABSENT)
 		trace_line(n->trace, TRACE_WARNING,
 			   "%s; reading all entries for the table of keys",
 			   err->text);
-	if (err != NULL) {
+	if (err != nullptr) {
 		keys_free(t->keys);
 		t->keys = keys_new();
 		t->upto = t->least = 0;
 	}
 	key_reader_close(t->saving.reader);
-	t->saving.reader = NULL;
+	t->saving.reader = nullptr;
 	t->saving.is_loaded = true;
 	return false;
 }
@@ -167,7 +167,7 @@ key_load(struct node *n)
 
 	if (k->is_loaded)
 		return false;
-	if (k->reader == NULL &&
+	if (k->reader == nullptr &&
 	    key_reader_open(n->dir, &k->from, &k->reader, &err))
 		return end_load(n, &err);
 	if (key_reader_next(k->reader, &rows, &t->least, &err))
@@ -183,7 +183,7 @@ key_load(struct node *n)
 	t->upto = k->from;
 	if (t->upto > machine_applied(n->machine))
 		t->upto = machine_applied(n->machine);
-	return end_load(n, NULL);
+	return end_load(n, nullptr);
 }
 
 /* ---- following the history ---- */
@@ -226,14 +226,14 @@ key_table_with_gap(const struct node *n)
 
 	return is_behind(n) || t->upto < t->least || t->lacks_before != 0 ||
 			       is_gap_stale(n) || machine_is_pending(n->machine)
-		       ? NULL
+		       ? nullptr
 		       : t->keys;
 }
 
 struct keys *
 key_table(const struct node *n)
 {
-	return n->table.gap_last == 0 ? key_table_with_gap(n) : NULL;
+	return n->table.gap_last == 0 ? key_table_with_gap(n) : nullptr;
 }
 
 const char *
@@ -256,7 +256,7 @@ key_table_why(const struct node *n, char text[KEY_TABLE_WHY_BYTES])
 static enum rk_code
 note_all(struct key_table *t, struct slice lines, struct rk_error *err)
 {
-	struct line line = {0};
+	struct line line = {};
 	size_t at;
 
 	for (at = 0; at < lines.len; at += line.len) {
@@ -278,7 +278,7 @@ key_table_applied(struct node *n, struct slice lines, rk_index from,
 {
 	struct key_table *t = &n->table;
 	const struct machine_reply *r;
-	struct line line = {0};
+	struct line line = {};
 
 	if (t->upto + 1 != from || !t->saving.is_loaded)
 		return; /* key_table_tick() reads them. */
@@ -331,7 +331,7 @@ drop_uncopied(struct node *n)
 	rk_index first = history_first(machine_history(n->machine));
 	struct key_table *t = &n->table;
 
-	if (t->checked >= first || key_table(n) == NULL)
+	if (t->checked >= first || key_table(n) == nullptr)
 		return;
 	t->checked = first;
 	if (has_key_before(t->keys, first))
@@ -345,7 +345,7 @@ skip_lost(struct node *n)
 	struct key_table *t = &n->table;
 	const struct lost *lost = scrub_lost_at(n, t->upto + 1);
 
-	if (lost == NULL)
+	if (lost == nullptr)
 		return false;
 	if (t->gap_last == 0) {
 		t->gap_first = t->upto + 1;
@@ -360,7 +360,7 @@ catch_up(struct node *n, struct portion portion, struct rk_error *err)
 {
 	struct history *h = machine_history(n->machine);
 	struct key_table *t = &n->table;
-	struct bytes piece = {0};
+	struct bytes piece = {};
 	enum rk_code rc = RK_OK;
 	rk_index end;
 

@@ -18,13 +18,13 @@
 void key_table_applied(struct node *n, struct slice lines, rk_index from,
 		       uint64_t count, const struct machine_reply *replies);
 
-/* The table of all applied entries; NULL: it is not complete yet. */
+/* The table of all applied entries; null: it is not complete yet. */
 struct keys *key_table(const struct node *n);
 
 /* Like key_table(), but the table may have a gap. */
 struct keys *key_table_with_gap(const struct node *n);
 
-/* Why key_table() is NULL, for clients. */
+/* Why key_table() is null, for clients. */
 #define KEY_TABLE_WHY_BYTES 256
 const char *key_table_why(const struct node *n, char text[KEY_TABLE_WHY_BYTES]);
 

@@ -39,7 +39,7 @@ struct rebuild {
 	 * copy. */
 	rk_id sources[COPIES_MOST];
 	size_t count;
-	/* The one of `copies` from this member's log; or NULL. */
+	/* The one of `copies` from this member's log; or null. */
 	const uint8_t *log;
 	bool is_guess;     /* A line of `log` may lack a mark. */
 	size_t asked;      /* How many members were passed or asked. */
@@ -119,7 +119,8 @@ number_at(struct slice text, size_t at, char end)
 	const uint8_t *stop = memchr(text.data + at, end, room);
 	rk_index number;
 
-	return stop != NULL && bytes_parse_u64((const char *)text.data + at,
+	return stop != nullptr &&
+			       bytes_parse_u64((const char *)text.data + at,
 					       (size_t)(stop - text.data) - at,
 					       LIMIT_NUMBER, &number)
 		       ? number
@@ -136,7 +137,7 @@ next_head(struct slice text, size_t *at)
 	rk_index index;
 
 	while ((head = memmem(text.data + *at, text.len - *at, LINE_BEGIN,
-			      strlen(LINE_BEGIN))) != NULL) {
+			      strlen(LINE_BEGIN))) != nullptr) {
 		*at = (size_t)(head - text.data);
 		index = number_at(text, *at + strlen(LINE_BEGIN), ',');
 		if (index != 0)
@@ -152,7 +153,7 @@ next_head(struct slice text, size_t *at)
 static rk_index
 mark_at(const struct rebuild *r, uint64_t offset)
 {
-	struct bytes text = {0};
+	struct bytes text = {};
 	rk_index repeat = 0;
 
 	history_salvage(machine_history(r->node->machine), offset,
@@ -173,7 +174,7 @@ find_mark(const struct rebuild *r, const struct line *line, rk_index *repeat)
 	struct session_found found;
 
 	*repeat = line->was;
-	if (line->session == NULL)
+	if (line->session == nullptr)
 		return true;
 	found = sessions_find(machine_sessions(r->node->machine), line->session,
 			      line->session_len, line->seq);
@@ -192,7 +193,7 @@ put_line(struct rebuild *r, const uint8_t *text, const struct line *line,
 {
 	struct slice whole = {text, line->len};
 	uint64_t end = at + line->len - strlen("}\n");
-	struct bytes marked = {0};
+	struct bytes marked = {};
 	rk_index repeat;
 
 	if (!find_mark(r, line, &repeat)) {
@@ -215,7 +216,7 @@ static void
 put_lines(struct rebuild *r, rk_index index, uint64_t at)
 {
 	rk_index end = machine_applied(r->node->machine) + 1;
-	struct bytes text = {0};
+	struct bytes text = {};
 	struct rk_error ignored;
 	struct line line;
 	size_t i;
@@ -238,7 +239,7 @@ put_lines(struct rebuild *r, rk_index index, uint64_t at)
 static uint64_t
 line_before(const struct rebuild *r, rk_index index, uint64_t end)
 {
-	struct bytes text = {0}, marked = {0};
+	struct bytes text = {}, marked = {};
 	uint64_t at = UINT64_MAX;
 	struct rk_error ignored;
 	rk_index repeat, next;
@@ -310,7 +311,7 @@ read_log(struct rebuild *r)
 	put_lines(r, index, at);
 }
 
-/* The bytes that the log has and the disk lacks; NULL: none. They are worth
+/* The bytes that the log has and the disk lacks; null: none. They are worth
  * writing although the piece stays damaged, as the log will be compacted. But
  * not if the two differ elsewhere: the lines may be at wrong offsets then. A
  * guess leaves a hole of one byte at least, so that two disks with the same
@@ -319,23 +320,23 @@ static uint8_t *
 fill_holes(const struct rebuild *r)
 {
 	bool has_hole = false;
-	uint8_t *text = NULL;
+	uint8_t *text = nullptr;
 	size_t at, last = 0;
 
-	for (at = 0; r->log != NULL && at < r->len; at++) {
+	for (at = 0; r->log != nullptr && at < r->len; at++) {
 		has_hole |= r->log[at] == 0 && r->copies[0][at] == 0;
 		if (r->log[at] == 0 || r->copies[0][at] == r->log[at])
 			continue;
 		if (r->copies[0][at] != 0) {
 			mem_free(text);
-			return NULL;
+			return nullptr;
 		}
-		if (text == NULL)
+		if (text == nullptr)
 			text = mem_alloc(r->len, 1);
 		text[at] = r->log[at];
 		last = at;
 	}
-	if (text != NULL && r->is_guess && !has_hole)
+	if (text != nullptr && r->is_guess && !has_hole)
 		text[last] = 0;
 	return text;
 }
@@ -362,7 +363,7 @@ on_done(void *user, struct outbound_call *call,
 	struct rebuild *r = user;
 
 	(void)call;
-	r->call = NULL;
+	r->call = nullptr;
 	if ((reply->outcome != OUTBOUND_OK || reply->status != 200) &&
 	    !r->other.witness)
 		r->silent = r->other.id;
@@ -418,7 +419,7 @@ put_other_lines(struct rebuild *r, struct slice lines)
 {
 	const rk_index applied = machine_applied(r->node->machine);
 	const rk_index asked = r->next;
-	struct line line = {.index = 0};
+	struct line line = {};
 	size_t i, head = 0;
 
 	/* Not a source that confirms another: they may not be committed. */
@@ -447,7 +448,7 @@ on_log(void *user, struct outbound_call *call,
 	struct rebuild *r = user;
 
 	(void)call;
-	r->call = NULL;
+	r->call = nullptr;
 	r->has_more = false;
 	if (reply->outcome == OUTBOUND_OK && reply->status == 200 &&
 	    reply->body.len > 0)
@@ -496,7 +497,7 @@ query_offset(struct inbound_request *r, const char *name, uint64_t *offset)
 {
 	const char *text = inbound_query(r, name);
 
-	return text != NULL &&
+	return text != nullptr &&
 	       bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, offset);
 }
 
@@ -510,11 +511,11 @@ rebuild_read_range(struct inbound_request *r, uint64_t *from, uint64_t *to)
 void
 rebuild_handle(struct node *n, struct inbound_request *r)
 {
-	struct bytes body = {0};
+	struct bytes body = {};
 	uint64_t from, to;
 
 	if (!rebuild_read_range(r, &from, &to)) {
-		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, nullptr,
 			      "from, to: not a range of at most %u bytes",
 			      LIMIT_SUMS_BLOCK_BYTES);
 		return;
@@ -533,7 +534,7 @@ has_more_erased(const struct rebuild *r, const uint8_t *text)
 	const uint8_t *at = text, *end = text + r->len;
 	const size_t len = strlen(LINE_GONE);
 
-	for (; (at = memmem(at, (size_t)(end - at), LINE_GONE, len)) != NULL;
+	for (; (at = memmem(at, (size_t)(end - at), LINE_GONE, len)) != nullptr;
 	     at += len) {
 		if (memcmp(r->copies[0] + (at - text), at, len) != 0)
 			return true;
@@ -559,7 +560,7 @@ is_confirmed(const struct rebuild *r, size_t i)
  * entries, from a leader whose disk was damaged. Then the bytes after them
  * never match their checksum. But two disks are unlikely to have the same
  * damage, other than a hole or one flipped bit: bytes on which both agree are
- * correct. NULL: no two agree. */
+ * correct. Null: no two agree. */
 static const uint8_t *
 find_agreed(const struct rebuild *r)
 {
@@ -571,15 +572,15 @@ find_agreed(const struct rebuild *r)
 	/* The others may agree on entries that are not this member's. */
 	if (begin->index <= 1 || r->piece.from != begin->offset ||
 	    r->node->duties->diverged_last(r->node) != 0)
-		return NULL;
+		return nullptr;
 	for (i = 0; i < r->count; i++) {
 		text = r->copies[i];
-		if (is_confirmed(r, i) && memchr(text, 0, r->len) == NULL &&
+		if (is_confirmed(r, i) && memchr(text, 0, r->len) == nullptr &&
 		    !has_more_erased(r, text) &&
 		    !merge_is_one_bit_off(&r->piece, text))
 			return text;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* ---- the interface ---- */
@@ -598,7 +599,7 @@ rebuild_new(struct node *n, const struct piece *piece, uint8_t *own,
 				&r->start, &r->index, &ignored))
 		r->index = 0;
 	add_copy(r, n->self.id, own);
-	if (older != NULL)
+	if (older != nullptr)
 		add_copy(r, 0, older);
 	read_log(r);
 	return r;
@@ -607,9 +608,9 @@ rebuild_new(struct node *n, const struct piece *piece, uint8_t *own,
 void
 rebuild_free(struct rebuild *r)
 {
-	if (r == NULL)
+	if (r == nullptr)
 		return;
-	if (r->call != NULL)
+	if (r->call != nullptr)
 		outbound_cancel(r->call);
 	while (r->count != 0)
 		mem_free(r->copies[--r->count]);
@@ -619,7 +620,7 @@ rebuild_free(struct rebuild *r)
 bool
 rebuild_is_waiting(const struct rebuild *r)
 {
-	return r->call != NULL;
+	return r->call != nullptr;
 }
 
 bool
@@ -631,15 +632,15 @@ rebuild_step(struct rebuild *r, struct piece *piece, uint8_t **text)
 	*piece = r->piece;
 	for (i = 0; i < r->count; i++)
 		erase_again(r, r->copies[i]);
-	*text = mem_resize(NULL, r->len, 1);
+	*text = mem_resize(nullptr, r->len, 1);
 	if (merge_copies(piece, r->copies, r->count, *text))
 		return true;
 	mem_free(*text);
 	if (ask_next(r) || ask_next_log(r))
 		return false;
 	agreed = find_agreed(r);
-	*text = agreed != NULL ? mem_dup(agreed, r->len) : fill_holes(r);
-	if (agreed != NULL)
+	*text = agreed != nullptr ? mem_dup(agreed, r->len) : fill_holes(r);
+	if (agreed != nullptr)
 		piece->before = sums_without(piece->crc32c, agreed, r->len);
 	return true;
 }
@@ -655,7 +656,7 @@ rebuild_entries(const struct rebuild *r, rk_index *first, rk_index *last)
 {
 	const struct history *h = machine_history(r->node->machine);
 	uint64_t from = r->piece.to;
-	struct bytes behind = {0};
+	struct bytes behind = {};
 	size_t at = 0, i;
 	rk_index next;
 
@@ -664,7 +665,7 @@ rebuild_entries(const struct rebuild *r, rk_index *first, rk_index *last)
 		next = next_head((struct slice){r->copies[0], r->len}, &at);
 		/* Lines before that one may be in a hole. */
 		*first = next > history_first(h) && next <= history_last(h) &&
-					 memchr(r->copies[0], 0, at) == NULL
+					 memchr(r->copies[0], 0, at) == nullptr
 				 ? next - 1
 				 : history_first(h);
 	}

@@ -20,18 +20,18 @@
 struct rebuild;
 
 /* `own` is the piece as the disk has it, `older` as the file of an older
- * snapshot has it, or NULL; both with NUL where a byte is not known. Takes
+ * snapshot has it, or null; both with NUL where a byte is not known. Takes
  * ownership of both. */
 struct rebuild *rebuild_new(struct node *n, const struct piece *piece,
 			    uint8_t *own, uint8_t *older);
-void rebuild_free(struct rebuild *r); /* Cancels its call. NULL is fine. */
+void rebuild_free(struct rebuild *r); /* Cancels its call. Null is fine. */
 
 /* Whether a reply is pending. No step may be taken then. */
 bool rebuild_is_waiting(const struct rebuild *r);
 
 /* Take the next step; true after the last one. Then `*text`, which the caller
  * frees, has the bytes of the piece. If they were not found, it has those that
- * the disk lacks and the log has, and NUL for the others; or it is NULL.
+ * the disk lacks and the log has, and NUL for the others; or it is null.
  * `piece->before` is another one if the checksum of what is forgotten has
  * turned out to be wrong. */
 bool rebuild_step(struct rebuild *r, struct piece *piece, uint8_t **text);

@@ -38,7 +38,7 @@ struct scrub {
 	bool writes;         /* With `is_busy`: the janitor writes. */
 	uint64_t generation; /* Jobs with another value are stale. */
 	struct piece piece;  /* The damaged piece, if there is a `rebuild`. */
-	struct rebuild *rebuild; /* Of `piece`; NULL: none is under way. */
+	struct rebuild *rebuild; /* Of `piece`; null: none is under way. */
 	bool lacks_space;        /* Lost bytes were found, and not written. */
 	char trouble[256];       /* Describes `lost`, unless that is empty. */
 	uint64_t mended;
@@ -49,7 +49,7 @@ struct scrub_job {
 	bool *is_lost; /* As in writeback.c. */
 	struct history_files parts;
 	struct piece piece;
-	uint8_t *text;   /* Write this first, except NULs; or NULL. */
+	uint8_t *text;   /* Write this first, except NULs; or null. */
 	uint64_t unread; /* Drop the cache from the piece up to here. */
 	bool drops;      /* Bypass the page cache. */
 	bool is_retry;
@@ -71,7 +71,7 @@ scrub_new(void)
 void
 scrub_free(struct scrub *s)
 {
-	if (s == NULL)
+	if (s == nullptr)
 		return;
 	rebuild_free(s->rebuild);
 	mem_free(s->lost);
@@ -116,8 +116,8 @@ write_text(struct scrub_job *j, struct rk_error *err)
 static void
 read_older(struct scrub_job *j, const char *dir)
 {
-	struct snapshot_header *headers = NULL;
-	struct history_files parts = {.count = 0};
+	struct snapshot_header *headers = nullptr;
+	struct history_files parts = {};
 	uint8_t *copy = mem_alloc(piece_bytes(j), 1);
 	struct rk_error ignored;
 	size_t count = 0;
@@ -130,7 +130,7 @@ read_older(struct scrub_job *j, const char *dir)
 		if (memcmp(copy, j->own, piece_bytes(j)) != 0)
 			j->older = copy;
 	}
-	if (j->older == NULL)
+	if (j->older == nullptr)
 		mem_free(copy);
 	parts_close(&parts);
 	snapshot_list_free(headers, count);
@@ -162,13 +162,13 @@ run_scrub(void *job, const char *dir, struct rk_error *err)
 	struct scrub_job *j = job;
 	uint64_t start_us = clock_now_us();
 
-	if (j->text != NULL && write_text(j, err))
+	if (j->text != nullptr && write_text(j, err))
 		return err->code;
 	/* All at once: a page that two pieces share would stay. */
 	history_drop(&j->parts, j->piece.from, j->unread);
 	j->is_intact = history_read_back(&j->parts, &j->piece, j->timed,
 					 j->drops, &j->times, &j->read);
-	if (!j->is_intact && j->text == NULL)
+	if (!j->is_intact && j->text == nullptr)
 		salvage(j, dir);
 	if (j->is_intact && is_first(j) &&
 	    j->piece.before != j->parts.begin.crc32c)
@@ -223,7 +223,7 @@ static void
 end_rebuild(struct scrub *s)
 {
 	rebuild_free(s->rebuild);
-	s->rebuild = NULL;
+	s->rebuild = nullptr;
 }
 
 /* Continue with the other pieces, and retry this one later. */
@@ -297,7 +297,7 @@ note_intact(struct node *n, const struct scrub_job *j)
 			   " was wrong: the entries behind them are whole",
 			   history_first(h));
 	}
-	if (j->text != NULL) {
+	if (j->text != nullptr) {
 		s->mended++;
 		trace_line(n->trace, TRACE_WARNING,
 			   "%s: was damaged between bytes %" PRIu64
@@ -336,7 +336,7 @@ done_scrub(struct node *n, void *job, struct rk_error *err)
 		end_rebuild(s);
 	} else if (j->is_intact) {
 		note_intact(n, j);
-	} else if (j->text != NULL) {
+	} else if (j->text != nullptr) {
 		/* The disk is full, or has lost the write: retry later. */
 		s->lacks_space |= err->code == RK_REJECTED;
 		give_up(n);
@@ -345,7 +345,7 @@ done_scrub(struct node *n, void *job, struct rk_error *err)
 					 &j->piece);
 		s->piece = j->piece;
 		s->rebuild = rebuild_new(n, &j->piece, j->own, j->older);
-		j->own = j->older = NULL;
+		j->own = j->older = nullptr;
 	}
 	mem_discard(j->read.data,
 		    j->read.len); /* The next may be hours away. */
@@ -356,7 +356,7 @@ done_scrub(struct node *n, void *job, struct rk_error *err)
 	parts_close(&j->parts);
 }
 
-/* Write `text`, unless it is NULL, and then read the piece. Takes ownership of
+/* Write `text`, unless it is null, and then read the piece. Takes ownership of
  * `text`. False if too many files are open. */
 static bool
 submit(struct node *n, const struct piece *p, uint8_t *text)
@@ -377,10 +377,10 @@ submit(struct node *n, const struct piece *p, uint8_t *text)
 	}
 	j.timed = history_has_times(h) ? 0 : history_written(h);
 	/* Not if it is only read for its times. */
-	j.drops = j.timed == 0 || history_is_unread(h) || text != NULL;
+	j.drops = j.timed == 0 || history_is_unread(h) || text != nullptr;
 	find_lost(s, p->from, &j.is_retry);
 	s->is_busy = true;
-	s->writes = text != NULL;
+	s->writes = text != nullptr;
 	node_submit(n, run_scrub, done_scrub, &j, sizeof j);
 	return true;
 }
@@ -391,7 +391,7 @@ read_at(struct node *n, uint64_t offset)
 {
 	struct piece p = history_piece(machine_history(n->machine), offset);
 
-	return submit(n, &p, NULL);
+	return submit(n, &p, nullptr);
 }
 
 /* The time from one piece to the next. */
@@ -472,7 +472,7 @@ repair(struct node *n)
 	if (is_forgotten(n, &s->piece))
 		end_rebuild(s);
 	else if (rebuild_step(s->rebuild, &piece, &text) &&
-		 (text == NULL || !submit(n, &piece, text)))
+		 (text == nullptr || !submit(n, &piece, text)))
 		give_up(n);
 }
 
@@ -486,7 +486,7 @@ is_idle(const struct node *n)
 	const struct scrub *s = n->scrub;
 
 	return !s->is_busy &&
-	       !(s->rebuild != NULL && rebuild_is_waiting(s->rebuild)) &&
+	       !(s->rebuild != nullptr && rebuild_is_waiting(s->rebuild)) &&
 	       !n->apply.is_paused && !n->ending.fatal.code &&
 	       !n->ending.retired.code;
 }
@@ -500,7 +500,7 @@ scrub_tick(struct node *n)
 
 	if (!is_idle(n))
 		return;
-	if (s->rebuild != NULL) {
+	if (s->rebuild != nullptr) {
 		repair(n);
 		return;
 	}
@@ -533,7 +533,7 @@ scrub_deadline_ms(const struct node *n)
 
 	if (!is_idle(n))
 		return 0;
-	if (s->rebuild != NULL || history_is_damaged(h, &damaged) ||
+	if (s->rebuild != nullptr || history_is_damaged(h, &damaged) ||
 	    (s->lost_count != 0 && s->retry_ms <= n->now_ms))
 		return n->now_ms;
 	if (history_to_read(h) != 0)
@@ -548,7 +548,7 @@ scrub_restart(struct node *n)
 	struct scrub *s = n->scrub;
 
 	s->generation++;
-	if (s->rebuild != NULL)
+	if (s->rebuild != nullptr)
 		history_note_damage(machine_history(n->machine), s->piece.from);
 	end_rebuild(s);
 	s->retry_ms = s->pause_ms = 0;
@@ -576,7 +576,7 @@ scrub_release_log(struct node *n)
 	uint64_t ignored;
 
 	s->is_awaited = history_is_unread(h);
-	return !s->is_awaited && !s->is_busy && s->rebuild == NULL &&
+	return !s->is_awaited && !s->is_busy && s->rebuild == nullptr &&
 	       !s->lacks_space && !history_is_damaged(h, &ignored) &&
 	       !may_need_log(n);
 }
@@ -596,7 +596,7 @@ scrub_is_writing(const struct node *n)
 const char *
 scrub_trouble(const struct node *n)
 {
-	return n->scrub->lost_count != 0 ? n->scrub->trouble : NULL;
+	return n->scrub->lost_count != 0 ? n->scrub->trouble : nullptr;
 }
 
 bool
@@ -626,7 +626,7 @@ scrub_lost_at(const struct node *n, rk_index index)
 		if (s->lost[i].first <= index && index <= s->lost[i].last)
 			return &s->lost[i];
 	}
-	return NULL;
+	return nullptr;
 }
 
 uint64_t

@@ -31,7 +31,7 @@ struct lost {
 };
 
 struct scrub *scrub_new(void);
-void scrub_free(struct scrub *s); /* NULL is fine. */
+void scrub_free(struct scrub *s); /* Null is fine. */
 
 /* Take the next step, if it is time for that. */
 void scrub_tick(struct node *n);
@@ -53,7 +53,7 @@ bool scrub_lacks_space(const struct node *n);
 /* Whether lines are being written: what is erased meanwhile could come back. */
 bool scrub_is_writing(const struct node *n);
 
-/* The damage that no other member could repair; NULL: none. */
+/* The damage that no other member could repair; null: none. */
 const char *scrub_trouble(const struct node *n);
 
 /* Whether the repair of a piece has failed, and none of its entries was
@@ -65,7 +65,7 @@ bool scrub_has_given_up(const struct node *n);
  * pass. */
 const struct lost *scrub_lost(const struct node *n, size_t *count);
 
-/* The last piece of scrub_lost() that may have bytes of the entry; NULL:
+/* The last piece of scrub_lost() that may have bytes of the entry; null:
  * none. */
 const struct lost *scrub_lost_at(const struct node *n, rk_index index);
 

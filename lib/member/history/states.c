@@ -108,7 +108,7 @@ states_need(struct node *n, rk_index upto, struct rk_error *err)
 	const struct id_set *voters =
 		&core_configuration(n->core)->configuration.voters;
 	const rk_index saved = states_saved(n);
-	struct id_set lacking = {0};
+	struct id_set lacking = {};
 	char names[SPACE_NAMES_BYTES];
 
 	if (saved >= upto)

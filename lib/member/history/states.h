@@ -46,7 +46,7 @@ rk_index states_saved(const struct node *n);
 
 /* Make all members save their states up to the entry `upto`, if a majority has
  * not. RK_REJECTED: it has not yet, and `err` names those that have not. */
-RK_CHECKED enum rk_code states_need(struct node *n, rk_index upto,
-				    struct rk_error *err);
+[[nodiscard]] enum rk_code states_need(struct node *n, rk_index upto,
+				       struct rk_error *err);
 
 #endif /* MEMBER_HISTORY_STATES_H */

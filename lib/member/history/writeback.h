@@ -10,8 +10,9 @@ void writeback_tick(struct node *n);
 /* For jobs of the janitor: like history_sync(), but it also fails if an earlier
  * write of the history failed (`is_lost` in struct writing_back). The kernel
  * reports each failure only once. */
-RK_CHECKED enum rk_code writeback_finish(const bool *is_lost,
-					 const struct history_files *p,
-					 uint64_t from, struct rk_error *err);
+[[nodiscard]] enum rk_code writeback_finish(const bool *is_lost,
+					    const struct history_files *p,
+					    uint64_t from,
+					    struct rk_error *err);
 
 #endif /* MEMBER_HISTORY_WRITEBACK_H */

@@ -45,7 +45,7 @@ keep_compare_start(struct node *n, const struct rk_settings *given)
 {
 	const struct node_settings *s = &n->settings;
 	const char *conflict =
-		given != NULL ? settings_unused(given)->keep_conflict : "";
+		given != nullptr ? settings_unused(given)->keep_conflict : "";
 	char text[64];
 	int len = snprintf(text, sizeof text, "%" PRIu64 " %" PRIu64,
 			   s->keep_bytes, s->keep_ms);
@@ -115,7 +115,7 @@ keep_compare_all(const struct node *n, struct rk_error *err)
 {
 	const struct keep_reports *all = &n->keep_reports;
 	const struct keep_hashes *own = &n->self.keep;
-	struct id_set differing = {0};
+	struct id_set differing = {};
 	const struct keep_report *r;
 
 	for (r = all->items; r < all->items + all->count; r++) {
@@ -131,7 +131,7 @@ keep_compare_rules(const struct node *n, const struct id_set *up,
 		   struct rk_error *err)
 {
 	const struct keep_reports *all = &n->keep_reports;
-	struct id_set differing = {0};
+	struct id_set differing = {};
 	const struct keep_report *r;
 
 	for (r = all->items; r < all->items + all->count; r++) {

@@ -28,26 +28,26 @@ struct keep_reports {
 	} items[LIMIT_MEMBERS];
 };
 
-/* Compute this member's hashes, for its messages. `given` may be NULL. */
+/* Compute this member's hashes, for its messages. `given` may be null. */
 void keep_compare_start(struct node *n, const struct rk_settings *given);
 
 /* RK_REJECTED if this member's own lines conflict. The two checks below
  * include this one. */
-RK_CHECKED enum rk_code keep_compare_own(const struct node *n,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code keep_compare_own(const struct node *n,
+					    struct rk_error *err);
 
 /* Note what a heartbeat, or the reply to one, says. */
 void keep_compare_heard(struct node *n, const struct peer_message *m);
 
 /* RK_REJECTED names the members whose setting differs from this member's. */
-RK_CHECKED enum rk_code keep_compare_all(const struct node *n,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code keep_compare_all(const struct node *n,
+					    struct rk_error *err);
 
 /* For an operator's request, which spares only what the rules for keys keep:
  * RK_REJECTED if one of the members `up` has such rules, and not the same as
  * this member. */
-RK_CHECKED enum rk_code keep_compare_rules(const struct node *n,
-					   const struct id_set *up,
-					   struct rk_error *err);
+[[nodiscard]] enum rk_code keep_compare_rules(const struct node *n,
+					      const struct id_set *up,
+					      struct rk_error *err);
 
 #endif /* MEMBER_KEEP_KEEP_COMPARE_H */

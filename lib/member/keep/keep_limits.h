@@ -27,9 +27,9 @@ uint64_t keep_limits_target_bytes(const struct node *n);
 
 /* Find the entry from which on the log has about `size_bytes`; at most its last
  * one. 0: the whole history is no larger. */
-RK_CHECKED enum rk_code keep_limits_find_cut(const struct node *n,
-					     uint64_t size_bytes,
-					     rk_index *first,
-					     struct rk_error *err);
+[[nodiscard]] enum rk_code keep_limits_find_cut(const struct node *n,
+						uint64_t size_bytes,
+						rk_index *first,
+						struct rk_error *err);
 
 #endif /* MEMBER_KEEP_KEEP_LIMITS_H */

@@ -27,7 +27,7 @@ kept_copies_close(struct kept_copies *k)
 	key_list_close(&k->list);
 	bytes_close(&k->held.text);
 	mem_free(k->held.items);
-	*k = (struct kept_copies){.first = 0};
+	*k = (struct kept_copies){};
 }
 
 size_t
@@ -50,7 +50,8 @@ may_have_copies(const struct node *n)
 	const struct keys *keys = key_table(n);
 	struct key_entry newest;
 
-	return keys == NULL || keys_find(keys, slice_of(RK_KEPT_KEY), &newest);
+	return keys == nullptr ||
+	       keys_find(keys, slice_of(RK_KEPT_KEY), &newest);
 }
 
 /* All copies precede the entry that has moved the beginning to `first`. */
@@ -80,7 +81,7 @@ last_wanted(const struct kept_copies *k, const struct kept_wish *wish)
 static void
 bound_list(struct kept_copies *k, uint64_t most)
 {
-	struct key_list oldest = {.count = 0};
+	struct key_list oldest = {};
 	struct key_entry copy;
 
 	if (k->ceiling == 0 && k->list.count >= most)
@@ -141,8 +142,8 @@ static enum rk_code
 search_piece(struct kept_copies *k, struct history *h, rk_index stop,
 	     const struct kept_wish *wish, size_t *bytes, struct rk_error *err)
 {
-	struct bytes piece = {0}, data = {0};
-	struct line line = {0};
+	struct bytes piece = {}, data = {};
+	struct line line = {};
 	rk_index end;
 	size_t at;
 	enum rk_code rc =
@@ -231,7 +232,7 @@ kept_copies_line(const struct kept_copies *k, const struct node *n, rk_index at,
 		return false;
 	found = bsearch(&at, held->items, held->count, sizeof *found,
 			compare_with_line);
-	return found != NULL &&
+	return found != nullptr &&
 	       line_scan(held->text.data + found->offset,
 			 held->text.len - found->offset, true, line);
 }

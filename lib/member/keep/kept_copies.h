@@ -24,7 +24,7 @@ struct kept_lines {
 	struct kept_line {
 		rk_index at;
 		size_t offset;
-	} * items; /* Ascending. */
+	} *items; /* Ascending. */
 	size_t count, cap;
 	uint64_t version; /* Of the tally, which changes with each erasure. */
 };
@@ -43,7 +43,7 @@ struct kept_copies {
 /* Which copies to look for. */
 struct kept_wish {
 	struct wanted_copies copies;    /* Its `user` also serves `wants`. */
-	const struct key_pattern *keys; /* Of the originals; NULL: any. */
+	const struct key_pattern *keys; /* Of the originals; null: any. */
 	uint64_t most; /* So many of the oldest are enough; at least 1. */
 	/* Whether to list the copy of this entry, whose line has no data. */
 	bool (*wants)(void *user, const struct line *original);
@@ -57,10 +57,11 @@ size_t kept_copies_bytes(const struct kept_copies *k);
 /* Do a step of the search in a log that now begins at `first`, unless it
  * kept_copies_are_found(). `*bytes` grows by what is read. RK_NO_LEADER: this
  * member has not applied all copies yet. */
-RK_CHECKED enum rk_code kept_copies_search(struct kept_copies *k,
-					   struct node *n, rk_index first,
-					   const struct kept_wish *wish,
-					   size_t *bytes, struct rk_error *err);
+[[nodiscard]] enum rk_code kept_copies_search(struct kept_copies *k,
+					      struct node *n, rk_index first,
+					      const struct kept_wish *wish,
+					      size_t *bytes,
+					      struct rk_error *err);
 
 bool kept_copies_are_found(const struct kept_copies *k, rk_index first);
 

@@ -29,7 +29,7 @@ append_body_add_author(struct append_body *b, struct slice by)
 struct slice
 append_body_key(const struct append_body *b, uint64_t i)
 {
-	return b->keys.each != NULL
+	return b->keys.each != nullptr
 		       ? b->keys.each[i]
 		       : (struct slice){b->keys.all.data, b->keys.all.len};
 }
@@ -37,8 +37,9 @@ append_body_key(const struct append_body *b, uint64_t i)
 enum rk_entry_type
 append_body_type(const struct append_body *b, uint64_t i)
 {
-	return b->keys.deletes != NULL && b->keys.deletes[i] ? RK_ENTRY_DELETE
-							     : b->keys.type;
+	return b->keys.deletes != nullptr && b->keys.deletes[i]
+		       ? RK_ENTRY_DELETE
+		       : b->keys.type;
 }
 
 void
@@ -51,7 +52,7 @@ append_body_point(struct append_body *b)
 	for (i = 0; i < b->count; i++) {
 		b->entries[i].data = b->decoded.data + offset;
 		offset += b->entries[i].len;
-		if (k->each == NULL)
+		if (k->each == nullptr)
 			continue;
 		k->each[i].data = k->decoded.data + key_offset;
 		key_offset += k->each[i].len;

@@ -11,12 +11,12 @@
 struct body_keys {
 	bool is_used;     /* The entries may have keys. */
 	struct bytes all; /* The key of all entries; empty: see `each`. */
-	/* The key of each entry; empty: it has none. NULL: all have none. */
+	/* The key of each entry; empty: it has none. Null: all have none. */
 	struct slice *each;
 	struct bytes decoded; /* Keys from JSON lines. */
 	uint64_t ttl_ms;
 	enum rk_entry_type type;
-	/* Whether each entry is a deletion instead; NULL: none is. */
+	/* Whether each entry is a deletion instead; null: none is. */
 	bool *deletes;
 	rk_index was; /* The entry is a copy of this one. */
 	/* The time of the entry `was`; 0: the current time. */

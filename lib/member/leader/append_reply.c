@@ -8,16 +8,16 @@ void
 append_reply_close(struct append_reply *r)
 {
 	mem_free(r->runs);
-	*r = (struct append_reply){.runs = NULL};
+	*r = (struct append_reply){};
 }
 
 void
 append_reply_add(struct append_reply *r, rk_index index, uint64_t count)
 {
 	struct reply_run *last =
-		r->run_count != 0 ? &r->runs[r->run_count - 1] : NULL;
+		r->run_count != 0 ? &r->runs[r->run_count - 1] : nullptr;
 
-	if (last != NULL && last->index + last->count == index) {
+	if (last != nullptr && last->index + last->count == index) {
 		last->count += count;
 		return;
 	}

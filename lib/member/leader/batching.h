@@ -8,7 +8,6 @@
 #ifndef MEMBER_LEADER_BATCHING_H
 #define MEMBER_LEADER_BATCHING_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

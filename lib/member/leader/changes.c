@@ -35,7 +35,7 @@ changes_open(struct node *n)
 static void
 change_free(struct change *c)
 {
-	if (c->owner->free != NULL)
+	if (c->owner->free != nullptr)
 		c->owner->free(c->detail);
 	bytes_close(&c->erased);
 	mem_free(c);
@@ -59,7 +59,7 @@ change_refuse(struct node *n, struct change *c, enum problem_kind kind,
 void
 change_forward(struct node *n, struct change *c)
 {
-	if (c->owner->forward != NULL)
+	if (c->owner->forward != nullptr)
 		c->owner->forward(n, c);
 	change_free(c);
 }
@@ -67,7 +67,7 @@ change_forward(struct node *n, struct change *c)
 static void
 enqueue(struct node *n, struct change *c)
 {
-	c->next = NULL;
+	c->next = nullptr;
 	*n->changes->tail = c;
 	n->changes->tail = &c->next;
 	n->schedule.waiter_count++;
@@ -92,7 +92,7 @@ changes_push(struct node *n, struct change *c)
 bool
 changes_are_queued(const struct node *n)
 {
-	return n->changes->head != NULL;
+	return n->changes->head != nullptr;
 }
 
 bool
@@ -100,8 +100,8 @@ changes_may_take_long(const struct node *n)
 {
 	const struct change *c = n->changes->head;
 
-	return c != NULL && c->token == 0 &&
-	       (c->request != NULL || c->spec.type == CHANGE_FORGET);
+	return c != nullptr && c->token == 0 &&
+	       (c->request != nullptr || c->spec.type == CHANGE_FORGET);
 }
 
 /* Remove the change at `*link` from the queue. */
@@ -111,7 +111,7 @@ dequeue(struct node *n, struct change **link)
 	struct change *c = *link;
 
 	*link = c->next;
-	if (c->next == NULL)
+	if (c->next == nullptr)
 		n->changes->tail = link;
 	n->schedule.waiter_count--;
 	return c;
@@ -126,7 +126,7 @@ pop(struct node *n)
 void
 changes_close(struct node *n)
 {
-	while (n->changes->head != NULL)
+	while (n->changes->head != nullptr)
 		change_free(pop(n));
 	mem_free(n->changes);
 }
@@ -276,7 +276,7 @@ keep_own_address(struct node *n, struct membership *m)
 		members_at(n, core_configuration(n->core)->index);
 	const char *url = addresses_find(recorded, n->self.id);
 
-	if (url != NULL && strcmp(url, BOOTSTRAP_URL) != 0)
+	if (url != nullptr && strcmp(url, BOOTSTRAP_URL) != 0)
 		addresses_set(&m->addresses, n->self.id, url);
 }
 
@@ -295,7 +295,7 @@ keeps_up(const struct node *n, const struct core_stream_status *t)
 static enum rk_code
 check_quorum(const struct node *n, struct change *c, struct rk_error *err)
 {
-	const struct core_stream_status *t, *idle = NULL;
+	const struct core_stream_status *t, *idle = nullptr;
 	struct core_status s;
 	struct id_set up;
 	char why[256];
@@ -314,7 +314,8 @@ check_quorum(const struct node *n, struct change *c, struct rk_error *err)
 		id_set_remove(&up, t->peer);
 		idle = t;
 	}
-	if (idle == NULL || member_change_check(&c->after, &up, err) == RK_OK)
+	if (idle == nullptr ||
+	    member_change_check(&c->after, &up, err) == RK_OK)
 		return RK_OK;
 	/* A failure from before a snapshot is cleared only after that. */
 	c->needs_time =
@@ -340,7 +341,7 @@ plan(struct node *n, struct change *c, struct rk_error *err)
 		return err->code;
 	changes_now(n, &c->before);
 	keep_own_address(n, &c->before);
-	if (c->owner->plan != NULL && c->owner->plan(n, c, err))
+	if (c->owner->plan != nullptr && c->owner->plan(n, c, err))
 		return err->code;
 	rc = member_change(&c->before, &c->spec, &c->after, &c->is_changed,
 			   err);
@@ -384,7 +385,7 @@ refuse(struct node *n, struct change *c, const struct rk_error *err)
 	else if (err->code == RK_DENIED)
 		kind = PROBLEM_WAS_REMOVED;
 	else if (err->code == RK_CORRUPT && c->needs_time &&
-		 scrub_trouble(n) == NULL)
+		 scrub_trouble(n) == nullptr)
 		kind = PROBLEM_BUSY; /* The damage is being repaired. */
 	else if (err->code != RK_USAGE)
 		kind = PROBLEM_INTERNAL;
@@ -412,7 +413,7 @@ propose(struct node *n, struct change *c)
 		const struct member_address *a =
 			&c->before.addresses.members[i];
 
-		if (addresses_find(&next, a->id) != NULL)
+		if (addresses_find(&next, a->id) != nullptr)
 			continue;
 		addresses_set(&next, a->id, a->url);
 		addresses_keep(&next, a);
@@ -468,7 +469,7 @@ refuse_expired(struct node *n)
 {
 	struct change *before = n->changes->head;
 
-	while (before != NULL && before->next != NULL) {
+	while (before != nullptr && before->next != nullptr) {
 		if (n->now_ms < before->next->until_ms)
 			before = before->next;
 		else
@@ -527,7 +528,7 @@ changes_handover_to_stay(struct node *n, struct change *c)
 		return false;
 	c->has_handed_over = true;
 	ev.as.transfer_to = find_successor(n, c);
-	if (ev.as.transfer_to == 0 || node_step(n, &ev, NULL))
+	if (ev.as.transfer_to == 0 || node_step(n, &ev, nullptr))
 		return false;
 	trace_line(n->trace, TRACE_INFO,
 		   "handing leadership over to member %" PRIu64,
@@ -549,7 +550,7 @@ static bool
 has_space(const struct node *n, const struct change *c)
 {
 	return !space_is_out(n) ||
-	       (c->spec.type == CHANGE_FORGET && c->request != NULL);
+	       (c->spec.type == CHANGE_FORGET && c->request != nullptr);
 }
 
 /* Do the next step of the first change. Returns true if it has been
@@ -563,7 +564,7 @@ advance(struct node *n, struct change *c)
 	c->is_working = false;
 	if (c->token != 0)
 		return false; /* Wait for the core's result. */
-	if (c->check_wanted != NULL && !c->is_introducing &&
+	if (c->check_wanted != nullptr && !c->is_introducing &&
 	    !c->check_wanted(n, c->request)) {
 		change_free(pop(n));
 		return true;
@@ -585,7 +586,7 @@ advance(struct node *n, struct change *c)
 			refuse(n, pop(n), &err);
 			return true;
 		}
-		if (!c->is_changed && !c->dry_run && c->request != NULL &&
+		if (!c->is_changed && !c->dry_run && c->request != nullptr &&
 		    !read_index_confirms(n, &c->round))
 			return false;
 		if (!c->is_changed || c->dry_run) {
@@ -618,7 +619,7 @@ changes_result(struct node *n, const struct effect_result *result)
 	struct change *c = n->changes->head;
 	char why[256];
 
-	if (c == NULL || c->token != result->token)
+	if (c == nullptr || c->token != result->token)
 		return;
 	if (result->status == RESULT_COMMITTED && c->is_introducing) {
 		/* The first of two entries is committed; the second one
@@ -646,7 +647,7 @@ changes_tick(struct node *n)
 {
 	const struct changes *all = n->changes;
 
-	while (all->head != NULL && advance(n, all->head))
+	while (all->head != nullptr && advance(n, all->head))
 		;
 	refuse_expired(n);
 }
@@ -656,12 +657,13 @@ changes_deadline_ms(const struct node *n)
 {
 	const struct change *c = n->changes->head;
 
-	if (c == NULL)
+	if (c == nullptr)
 		return 0;
 	if (c->is_working)
 		return n->now_ms;
-	return c->token == 0 || c->next != NULL ? n->now_ms + CHANGES_RETRY_MS
-						: 0;
+	return c->token == 0 || c->next != nullptr
+		       ? n->now_ms + CHANGES_RETRY_MS
+		       : 0;
 }
 
 void
@@ -670,7 +672,7 @@ changes_stop(struct node *n)
 	struct rk_error err;
 	struct change *c;
 
-	while (n->changes->head != NULL) {
+	while (n->changes->head != nullptr) {
 		c = pop(n);
 		error_set(&err, RK_NO_LEADER, "this member is shutting down");
 		if (c->token != 0)

@@ -18,7 +18,7 @@ struct change;
  * `answer`, `refuse` and `forward`, once, and then frees the change. It calls
  * none if the client has hung up before the change has begun. */
 struct change_owner {
-	/* Complete `c->spec` when it is the turn of `c`; NULL: it is complete.
+	/* Complete `c->spec` when it is the turn of `c`; null: it is complete.
 	 * RK_REJECTED with `c->needs_time`: call it again in the next pass. */
 	enum rk_code (*plan)(struct node *n, struct change *c,
 			     struct rk_error *err);
@@ -26,9 +26,9 @@ struct change_owner {
 	void (*answer)(struct node *n, const struct change *c);
 	void (*refuse)(struct node *n, const struct change *c,
 		       enum problem_kind kind, const struct rk_error *err);
-	/* This member does not lead any more; NULL: drop the change. */
+	/* This member does not lead any more; null: drop the change. */
 	void (*forward)(struct node *n, const struct change *c);
-	void (*free)(void *detail); /* NULL: there is no `c->detail`. */
+	void (*free)(void *detail); /* Null: there is no `c->detail`. */
 };
 
 /* A change that is not done yet. */
@@ -36,7 +36,7 @@ struct change {
 	struct change *next;
 	const struct change_owner *owner;
 	void *detail; /* Only `owner` uses it. */
-	/* An operator's request; NULL: the leader makes this change itself. */
+	/* An operator's request; null: the leader makes this change itself. */
 	struct inbound_request *request;
 	/* With `request`: answer it and return false if its client has left. */
 	bool (*check_wanted)(struct node *n, struct inbound_request *r);
@@ -128,9 +128,9 @@ struct change *own_change(const struct node *n, enum change_type type);
 /* ---- the rules for a witness: changes_witness.c ---- */
 
 /* RK_REJECTED if the planned change `c` breaks a rule for a witness. */
-RK_CHECKED enum rk_code changes_check_witness(const struct node *n,
-					      struct change *c,
-					      struct rk_error *err);
+[[nodiscard]] enum rk_code changes_check_witness(const struct node *n,
+						 struct change *c,
+						 struct rk_error *err);
 
 /* Whether the rules for a witness allow giving the learner `id` its vote. */
 bool changes_may_promote(const struct node *n, rk_id id);

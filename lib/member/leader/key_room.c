@@ -82,7 +82,7 @@ key_room_for_entries(const struct keys *keys, const struct append_body *b,
 static bool
 is_in_share(const struct key_lease *l, uint32_t owner)
 {
-	return l != NULL && (l->owner == 0 || l->owner == owner);
+	return l != nullptr && (l->owner == 0 || l->owner == owner);
 }
 
 enum key_room
@@ -102,7 +102,7 @@ key_room_for_leases(struct keys *keys, const struct append_body *b,
 		if (key.len == 0 || append_body_type(b, i) == RK_ENTRY_DELETE)
 			continue;
 		l = keys_lease(keys, key);
-		added += l == NULL;
+		added += l == nullptr;
 		share += !is_in_share(l, owner);
 	}
 	if (share == 0)
@@ -175,7 +175,7 @@ key_room_warns(const struct node *n, char text[KEY_ROOM_TEXT_BYTES])
 	struct keys *keys = key_table(n);
 	size_t leases;
 
-	if (!node_is_leader(n) || keys == NULL)
+	if (!node_is_leader(n) || keys == nullptr)
 		return false;
 	keys_leases(keys, &leases);
 	return warn_of("keys", keys_of_others(keys).count, LIMIT_KEYS, text) ||

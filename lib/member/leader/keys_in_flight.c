@@ -21,7 +21,7 @@ keys_in_flight_close(struct claims *c)
 {
 	mem_free(c->counts);
 	mem_free(c->wanted);
-	*c = (struct claims){.round = 0};
+	*c = (struct claims){};
 }
 
 static void
@@ -41,7 +41,7 @@ keys_in_flight_take(struct claims *c, const struct append_body *b,
 	struct slice key;
 	uint64_t i;
 
-	if (c->counts == NULL)
+	if (c->counts == nullptr)
 		c->counts = mem_alloc(2 * CLAIMS, sizeof *c->counts);
 	claim->slots = mem_alloc(b->keys.is_delivery ? 2 * b->count : b->count,
 				 sizeof *claim->slots);
@@ -71,7 +71,7 @@ keys_in_flight_release(struct claims *c, struct claim *claim)
 	c->entries -= claim->count;
 	c->leases -= claim->leases;
 	mem_free(claim->slots);
-	*claim = (struct claim){.count = 0};
+	*claim = (struct claim){};
 }
 
 bool
@@ -89,7 +89,7 @@ keys_in_flight_begin_round(struct claims *c)
 void
 keys_in_flight_want(struct claims *c, struct slice key)
 {
-	if (c->wanted == NULL)
+	if (c->wanted == nullptr)
 		c->wanted = mem_alloc(2 * CLAIMS, sizeof *c->wanted);
 	c->wanted[slot_of(key)] = c->round;
 }
@@ -97,5 +97,5 @@ keys_in_flight_want(struct claims *c, struct slice key)
 bool
 keys_in_flight_is_wanted(const struct claims *c, struct slice key)
 {
-	return c->wanted != NULL && c->wanted[slot_of(key)] == c->round;
+	return c->wanted != nullptr && c->wanted[slot_of(key)] == c->round;
 }

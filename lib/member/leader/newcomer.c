@@ -21,7 +21,7 @@ count_entries(const struct proposal_list *list)
 {
 	uint64_t count = 0;
 
-	for (const struct proposal *w = list->head; w != NULL; w = w->next)
+	for (const struct proposal *w = list->head; w != nullptr; w = w->next)
 		count += is_plain(w) ? w->count : FEW_ENTRIES + 1;
 	return count;
 }
@@ -34,15 +34,15 @@ newcomer_find(const struct node *n, struct newcomer *c)
 	const struct proposal *w = a->pending.head;
 	uint64_t pending, waiting;
 
-	if (w == NULL || a->pending.count + a->waiting.count > FEW_ENTRIES)
+	if (w == nullptr || a->pending.count + a->waiting.count > FEW_ENTRIES)
 		return false;
 	pending = count_entries(&a->pending);
 	waiting = count_entries(&a->waiting);
-	while (w->next != NULL)
+	while (w->next != nullptr)
 		w = w->next;
 	*c = (struct newcomer){last + pending, append_body_key(&w->body, 0),
 			       w->bytes};
-	return w->client != NULL && w->count == 1 &&
+	return w->client != nullptr && w->count == 1 &&
 	       append_body_type(&w->body, 0) == RK_ENTRY_DATA &&
 	       pending + waiting <= FEW_ENTRIES &&
 	       machine_applied(n->machine) + waiting == last;
@@ -55,7 +55,7 @@ count_selected(const struct proposal_list *list,
 {
 	size_t count = 0;
 
-	for (const struct proposal *w = list->head; w != NULL; w = w->next) {
+	for (const struct proposal *w = list->head; w != nullptr; w = w->next) {
 		for (uint64_t i = 0; i < w->count; i++)
 			count += selects(user, append_body_key(&w->body, i));
 	}

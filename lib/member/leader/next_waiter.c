@@ -27,7 +27,7 @@ next_waiter_close(struct node *n)
 	mem_free(n->losers);
 }
 
-/* The loser of `key`; NULL: it has none, or none that is still awaited. */
+/* The loser of `key`; null: it has none, or none that is still awaited. */
 static struct loser *
 loser_of(struct node *n, struct slice key)
 {
@@ -37,7 +37,7 @@ loser_of(struct node *n, struct slice key)
 	return l->ticket != 0 && l->hash == hash &&
 			       (l->until_ms == 0 || n->now_ms < l->until_ms)
 		       ? l
-		       : NULL;
+		       : nullptr;
 }
 
 void
@@ -46,7 +46,7 @@ next_waiter_note_loss(struct node *n, struct slice key, uint64_t ticket)
 	const uint64_t hash = hash_bytes(key.data, key.len);
 	const struct loser *l = loser_of(n, key);
 
-	if (ticket != TICKET_NEW && (l == NULL || ticket <= l->ticket))
+	if (ticket != TICKET_NEW && (l == nullptr || ticket <= l->ticket))
 		n->losers[hash % BUCKETS] =
 			(struct loser){.hash = hash, .ticket = ticket};
 }
@@ -56,7 +56,7 @@ next_waiter_note_deletion(struct node *n, struct slice key)
 {
 	struct loser *l = loser_of(n, key);
 
-	if (l != NULL && l->until_ms == 0)
+	if (l != nullptr && l->until_ms == 0)
 		l->until_ms = n->now_ms + TICKET_CALL_MS;
 }
 
@@ -65,7 +65,7 @@ next_waiter_defer_ms(struct node *n, struct slice key, uint64_t ticket)
 {
 	struct loser *l = loser_of(n, key);
 
-	if (l == NULL)
+	if (l == nullptr)
 		return 0;
 	if (ticket > l->ticket)
 		return l->until_ms;

@@ -54,7 +54,7 @@ proposal_succeed(struct node *n, struct proposal *w)
 {
 	if (w->is_copy)
 		count_copy(n, w);
-	if (w->client == NULL) {
+	if (w->client == nullptr) {
 		w->source = 0; /* It is not lost. */
 		proposal_end(n, w);
 		return;
@@ -79,25 +79,25 @@ proposals_answer_tick(struct node *n)
 	char detail[400];
 	const char *why;
 
-	if (fed.head == NULL)
+	if (fed.head == nullptr)
 		return;
 	if (checks)
 		n->proposals->look_ms = n->now_ms + LOOK_MS;
-	n->proposals->fed = (struct proposal_list){0};
-	while ((w = proposal_list_pop(&fed)) != NULL) {
+	n->proposals->fed = (struct proposal_list){};
+	while ((w = proposal_list_pop(&fed)) != nullptr) {
 		why = feed_error(n);
-		if (why == NULL && !node_is_leader(n) && feed_is_stuck(n))
+		if (why == nullptr && !node_is_leader(n) && feed_is_stuck(n))
 			why = "this member's machine does not answer";
-		if (why == NULL && checks && w->client->has_left(w))
+		if (why == nullptr && checks && w->client->has_left(w))
 			why = "the client did not wait";
-		if (why == NULL) {
+		if (why == nullptr) {
 			proposal_succeed(n, w); /* Or it keeps waiting. */
 			continue;
 		}
 		snprintf(detail, sizeof detail,
 			 "%s; the entries are in the log, from %" PRIu64 " on",
 			 why, w->reply.runs[0].index);
-		proposal_fail(n, w, PROBLEM_OUTCOME_UNKNOWN, NULL, detail);
+		proposal_fail(n, w, PROBLEM_OUTCOME_UNKNOWN, nullptr, detail);
 	}
 }
 
@@ -105,7 +105,7 @@ void
 proposal_fail(struct node *n, struct proposal *w, enum problem_kind kind,
 	      const char *hint, const char *detail)
 {
-	if (w->client != NULL)
+	if (w->client != nullptr)
 		w->client->fail(n, w, kind, hint, detail);
 	proposal_end(n, w);
 }
@@ -144,7 +144,7 @@ fail_entry(struct node *n, struct proposal *w, enum problem_kind kind,
 	snprintf(detail, sizeof detail,
 		 "%s; %" PRIu64 " of %" PRIu64 " were applied", what, w->fresh,
 		 w->count);
-	if (w->client != NULL)
+	if (w->client != nullptr)
 		w->client->fail_partly(n, w, kind, hint, detail);
 	proposal_end(n, w);
 }
@@ -239,7 +239,7 @@ proposal_note_repeats(struct node *n, struct proposal *w, uint64_t i,
 	append_reply_add(&w->reply, index, count);
 	w->reply.repeats += count;
 	for (; i < end && w->reused == 0; i++, index++) {
-		if ((w->is_equal == NULL || !w->is_equal[i]) &&
+		if ((w->is_equal == nullptr || !w->is_equal[i]) &&
 		    !originals_match(&n->proposals->originals, n, index,
 				     &w->body, i))
 			w->reused = i + 1;
@@ -269,7 +269,7 @@ proposal_compare(struct node *n, struct proposal *w)
 		if (!originals_match(&n->proposals->originals, n, found.index,
 				     b, w->compared))
 			return true;
-		if (w->is_equal == NULL)
+		if (w->is_equal == nullptr)
 			w->is_equal = mem_alloc(b->count, sizeof *w->is_equal);
 		w->is_equal[w->compared++] = true;
 		if (budget_portion_is_over(portion))
@@ -379,7 +379,7 @@ proposals_applied(struct node *n, rk_index first, uint64_t count,
 	struct proposal *w;
 	uint64_t now_us, took_us;
 
-	while ((w = a->waiting.head) != NULL && w->first < end) {
+	while ((w = a->waiting.head) != nullptr && w->first < end) {
 		rk_index from = w->first;
 		rk_index to = w->first + w->count;
 

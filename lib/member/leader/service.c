@@ -34,7 +34,7 @@ service_is_writing_any(const struct node *n,
 	size_t list, i;
 
 	for (list = 0; list < LEN(lists); list++) {
-		for (w = lists[list]->head; w != NULL; w = w->next) {
+		for (w = lists[list]->head; w != nullptr; w = w->next) {
 			for (i = 0; w->body.keys.is_used && i < w->body.count;
 			     i++) {
 				if (matches(n, append_body_key(&w->body, i),
@@ -108,7 +108,7 @@ service_append_take(struct node *n, struct append_body *b, bool uses_reserve)
 
 	w->uses_reserve = uses_reserve;
 	w->body = *b;
-	*b = (struct append_body){.count = 0};
+	*b = (struct append_body){};
 	proposal_admit(n, w);
 }
 
@@ -119,7 +119,7 @@ count_copies(const struct proposal_list *list, size_t *count, size_t *bytes)
 {
 	const struct proposal *w;
 
-	for (w = list->head; w != NULL; w = w->next) {
+	for (w = list->head; w != nullptr; w = w->next) {
 		if (w->body.keys.was == 0)
 			continue;
 		++*count;

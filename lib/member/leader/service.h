@@ -49,9 +49,9 @@ void service_append(struct node *n, const struct own_entry *e);
 
 /* RK_REJECTED, which names the limit: the table of keys has no room for `e`,
  * which has a lease. */
-RK_CHECKED enum rk_code service_check_room(const struct node *n,
-					   const struct own_entry *e,
-					   struct rk_error *err);
+[[nodiscard]] enum rk_code service_check_room(const struct node *n,
+					      const struct own_entry *e,
+					      struct rk_error *err);
 
 /* Queue the deletion of a key that has no other write in flight. */
 void service_delete(struct node *n, struct slice key);

@@ -139,7 +139,7 @@ static struct id_set
 find_able(const struct node *n, const struct core_status *s)
 {
 	const struct core_stream_status *p;
-	struct id_set able = {.count = 0};
+	struct id_set able = {};
 
 	for (p = s->streams; p < s->streams + s->stream_count; p++) {
 		if (p->voter && succession_is_available(n, p) && !p->is_slow)
@@ -162,13 +162,13 @@ could_lead(const struct node *n, rk_id id, const struct id_set *able)
 	return id_set_contains(able, id) && is_majority(n, &with);
 }
 
-/* The data voter with most entries that could lead without this member; NULL:
+/* The data voter with most entries that could lead without this member; null:
  * there is none. */
 static const struct core_stream_status *
 find_heir(const struct node *n, const struct core_status *s)
 {
 	const struct id_set *voters = &s->configuration.configuration.voters;
-	const struct core_stream_status *p, *best = NULL;
+	const struct core_stream_status *p, *best = nullptr;
 	const struct id_set able = find_able(n, s);
 
 	for (p = s->streams; p < s->streams + s->stream_count; p++) {
@@ -176,7 +176,7 @@ find_heir(const struct node *n, const struct core_status *s)
 		    !witness_is_self(n, p->peer) &&
 		    p->state != STREAM_SNAPSHOTTING &&
 		    could_lead(n, p->peer, &able) &&
-		    (best == NULL || p->match > best->match))
+		    (best == nullptr || p->match > best->match))
 			best = p;
 	}
 	return best;
@@ -194,7 +194,7 @@ static bool
 is_apart(const struct node *n, const struct core_status *s)
 {
 	const struct core_stream_status *p;
-	struct id_set missing = {.count = 0};
+	struct id_set missing = {};
 
 	for (p = s->streams; p < s->streams + s->stream_count; p++) {
 		if (changes_is_reachable(n, p) &&
@@ -234,7 +234,7 @@ give_way(struct node *n, struct event *ev)
 	u->struck_ms = n->now_ms;
 	u->struck_term = core_term(n->core);
 	u->trouble_ms = 0;
-	node_step(n, ev, NULL);
+	node_step(n, ev, nullptr);
 }
 
 /* Giving way has helped if probes of the next leader pass. But whether entries
@@ -255,11 +255,11 @@ consider(struct node *n, const struct core_status *s)
 {
 	const bool is_stalled = succession_stalled_ms(n) != 0;
 	const struct core_stream_status *heir =
-		is_stalled || is_apart(n, s) ? find_heir(n, s) : NULL;
+		is_stalled || is_apart(n, s) ? find_heir(n, s) : nullptr;
 
 	/* An heir that is far behind may need entries that only this member
 	 * has. It catches up here at least as fast as from a witness. */
-	if (heir == NULL ||
+	if (heir == nullptr ||
 	    (!is_stalled &&
 	     heir->match + n->settings.core.replication_lag_threshold <
 		     s->commit)) {
@@ -308,8 +308,8 @@ succession_tick(struct node *n)
 	u->due_ms = n->now_ms + n->settings.core.heartbeat_interval_ms / 2;
 	core_status(n->core, &s);
 	follow_progress(n, &s);
-	if (clone_trouble(n) != NULL)
-		node_step(n, &(struct event){.type = EVENT_RESIGN}, NULL);
+	if (clone_trouble(n) != nullptr)
+		node_step(n, &(struct event){.type = EVENT_RESIGN}, nullptr);
 	else
 		consider(n, &s);
 }

@@ -18,7 +18,6 @@
 #ifndef MEMBER_LEADER_TURN_H
 #define MEMBER_LEADER_TURN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

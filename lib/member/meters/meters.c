@@ -19,7 +19,7 @@ meters_free(struct meters *m)
 {
 	size_t i;
 
-	if (m == NULL)
+	if (m == nullptr)
 		return;
 	for (i = 0; i < m->peer_count; i++)
 		mem_free(m->peers[i]);

@@ -9,7 +9,6 @@
 #ifndef MEMBER_METERS_METERS_H
 #define MEMBER_METERS_METERS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "core/message.h"
@@ -106,7 +105,7 @@ struct meters {
 };
 
 struct meters *meters_new(void);
-void meters_free(struct meters *m); /* `m` may be NULL. */
+void meters_free(struct meters *m); /* `m` may be null. */
 
 /* Count a request to another member: at its start, and at its end. */
 void meters_sent(struct meters *m, const struct message *message);

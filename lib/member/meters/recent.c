@@ -18,7 +18,7 @@ static const char *const kind_name[] = {
 	[RECENT_SNAPSHOT] = "snapshot",   [RECENT_FORGOTTEN] = "forgotten",
 	[RECENT_DISK] = "disk",
 };
-_Static_assert(LEN(kind_name) == RECENT_DISK + 1, "name every kind");
+static_assert(LEN(kind_name) == RECENT_DISK + 1, "name every kind");
 
 void
 recent_open(struct node *n)
@@ -161,7 +161,7 @@ check_disk(struct node *n, struct recent_seen *seen)
 {
 	char text[FULLNESS_TEXT_BYTES];
 	bool is_full = space_is_out(n), is_low = fullness_warns(n, text);
-	const char *what = NULL;
+	const char *what = nullptr;
 
 	if (is_full && !seen->is_full)
 		what = "disk full";
@@ -169,7 +169,7 @@ check_disk(struct node *n, struct recent_seen *seen)
 		what = text;
 	else if (!is_full && !is_low && (seen->is_full || seen->is_low))
 		what = "the disk has enough free space again";
-	if (what != NULL)
+	if (what != nullptr)
 		add_event(n, RECENT_DISK, n->self.id, "member %" PRIu64 ": %s",
 			  n->self.id, what);
 	seen->is_full = is_full;

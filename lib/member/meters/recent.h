@@ -6,7 +6,6 @@
 #ifndef MEMBER_METERS_RECENT_H
 #define MEMBER_METERS_RECENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

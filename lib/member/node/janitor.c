@@ -27,12 +27,12 @@ struct janitor {
 	int event_fd;
 };
 
-static _Thread_local bool is_janitor;
+static thread_local bool is_janitor;
 
 static void
 push(struct job_queue *q, struct job *job)
 {
-	job->next = NULL;
+	job->next = nullptr;
 	*q->tail = job;
 	q->tail = &job->next;
 }
@@ -42,9 +42,9 @@ pop(struct job_queue *q)
 {
 	struct job *job = q->head;
 
-	if (job != NULL) {
+	if (job != nullptr) {
 		q->head = job->next;
-		if (q->head == NULL)
+		if (q->head == nullptr)
 			q->tail = &q->head;
 	}
 	return job;
@@ -60,9 +60,9 @@ work(void *arg)
 	pthread_mutex_lock(&j->lock);
 	for (;;) {
 		job = pop(&j->todo);
-		if (job == NULL && j->stop)
+		if (job == nullptr && j->stop)
 			break;
-		if (job == NULL) {
+		if (job == nullptr) {
 			pthread_cond_wait(&j->wake, &j->lock);
 			continue;
 		}
@@ -75,7 +75,7 @@ work(void *arg)
 		(void)eventfd_write(j->event_fd, 1);
 	}
 	pthread_mutex_unlock(&j->lock);
-	return NULL;
+	return nullptr;
 }
 
 enum rk_code
@@ -86,8 +86,8 @@ janitor_open(int event_fd, struct janitor **janitor, struct rk_error *err)
 	j->event_fd = event_fd;
 	j->todo.tail = &j->todo.head;
 	j->ran.tail = &j->ran.head;
-	pthread_mutex_init(&j->lock, NULL);
-	pthread_cond_init(&j->wake, NULL);
+	pthread_mutex_init(&j->lock, nullptr);
+	pthread_cond_init(&j->wake, nullptr);
 	if (thread_start(&j->thread, work, j, err)) {
 		mem_free(j);
 		return error_wrap(err, "the janitor");
@@ -99,13 +99,13 @@ janitor_open(int event_fd, struct janitor **janitor, struct rk_error *err)
 void
 janitor_close(struct janitor *j)
 {
-	if (j == NULL)
+	if (j == nullptr)
 		return;
 	pthread_mutex_lock(&j->lock);
 	j->stop = true;
 	pthread_cond_signal(&j->wake);
 	pthread_mutex_unlock(&j->lock);
-	pthread_join(j->thread, NULL);
+	pthread_join(j->thread, nullptr);
 	janitor_poll(j);
 	pthread_cond_destroy(&j->wake);
 	pthread_mutex_destroy(&j->lock);
@@ -115,8 +115,8 @@ janitor_close(struct janitor *j)
 void
 janitor_submit(struct janitor *j, struct job *job)
 {
-	assert(job->run != NULL);
-	assert(job->done != NULL);
+	assert(job->run != nullptr);
+	assert(job->done != nullptr);
 	pthread_mutex_lock(&j->lock);
 	push(&j->todo, job);
 	pthread_cond_signal(&j->wake);
@@ -133,7 +133,7 @@ janitor_poll(struct janitor *j)
 		pthread_mutex_lock(&j->lock);
 		job = pop(&j->ran);
 		pthread_mutex_unlock(&j->lock);
-		if (job == NULL)
+		if (job == nullptr)
 			return any;
 		job->done(job);
 	}

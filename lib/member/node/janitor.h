@@ -20,11 +20,11 @@ struct job {
 };
 
 /* The janitor writes to `event_fd`, an eventfd, after each job. */
-RK_CHECKED enum rk_code janitor_open(int event_fd, struct janitor **janitor,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code janitor_open(int event_fd, struct janitor **janitor,
+					struct rk_error *err);
 
 /* Run all jobs that are queued, and call `done` for each. `janitor` may be
- * NULL. */
+ * null. */
 void janitor_close(struct janitor *janitor);
 
 void janitor_submit(struct janitor *janitor, struct job *job);

@@ -117,10 +117,10 @@ node_read_lines(struct node *n, rk_index from, rk_index to, size_t max_bytes,
 uint64_t
 node_entry_time_ms(struct node *n, rk_index index)
 {
-	struct bytes text = {0};
+	struct bytes text = {};
 	struct core_status s;
 	struct rk_error err;
-	struct line line = {.index = 0};
+	struct line line = {};
 	uint64_t time_ms = 0;
 	rk_index end;
 
@@ -166,13 +166,13 @@ node_ask(const struct node *n, struct outbound_request request)
 
 	snprintf(cluster, sizeof cluster, "Raft-Cluster: %.32s",
 		 n->self.cluster);
-	for (i = 0; request.headers != NULL && request.headers[i] != NULL;
+	for (i = 0; request.headers != nullptr && request.headers[i] != nullptr;
 	     i++) {
 		assert(i + 2 < LEN(headers));
 		headers[i + 1] = request.headers[i];
 	}
 	request.headers = headers;
-	if (request.method == NULL)
+	if (request.method == nullptr)
 		request.method = "GET";
 	if (request.max_reply_bytes == 0)
 		request.max_reply_bytes = LIMIT_JSON_BYTES;
@@ -182,20 +182,20 @@ node_ask(const struct node *n, struct outbound_request request)
 int
 node_step(struct node *n, struct event *ev, struct step_extra *extra)
 {
-	struct step_extra none = {.lines = NULL};
+	struct step_extra none = {};
 	struct effects fx;
 	int rc;
 
 	assert(!n->stepping);
 	ev->now_ms = n->now_ms;
 	n->duties->prepare(n, ev);
-	if (n->record != NULL)
+	if (n->record != nullptr)
 		record_event(n->record, n->self.id, ev);
 	rc = core_step(n->core, ev, &fx);
 	if (rc != 0)
 		return rc;
 	n->stepping = true;
-	n->duties->carry_out(n, ev, &fx, extra != NULL ? extra : &none);
+	n->duties->carry_out(n, ev, &fx, extra != nullptr ? extra : &none);
 	n->stepping = false;
 	n->duties->finish(n);
 	return CORE_OK;
@@ -206,7 +206,7 @@ node_show_url(const struct node *n, const char *url)
 {
 	struct shown_url shown;
 
-	if (n->trust != NULL && strncmp(url, "http:", strlen("http:")) == 0)
+	if (n->trust != nullptr && strncmp(url, "http:", strlen("http:")) == 0)
 		snprintf(shown.text, sizeof shown.text, "https%s",
 			 url + strlen("http"));
 	else

@@ -7,7 +7,7 @@
 
 struct parser {
 	int event_fd;
-	struct janitor *thread; /* NULL: not started. */
+	struct janitor *thread; /* Null: not started. */
 	atomic_bool is_stopping;
 };
 
@@ -23,7 +23,7 @@ parser_stop(struct node *n)
 {
 	n->parser->is_stopping = true;
 	janitor_close(n->parser->thread);
-	n->parser->thread = NULL;
+	n->parser->thread = nullptr;
 }
 
 void
@@ -40,8 +40,9 @@ parser_start(struct node *n, struct rk_error *err)
 	if (p->is_stopping)
 		return error_set(err, RK_NO_LEADER,
 				 "this member is shutting down");
-	return p->thread != NULL ? RK_OK
-				 : janitor_open(p->event_fd, &p->thread, err);
+	return p->thread != nullptr
+		       ? RK_OK
+		       : janitor_open(p->event_fd, &p->thread, err);
 }
 
 bool
@@ -64,6 +65,6 @@ parser_is_stopping(const struct parser *p)
 void
 parser_collect(struct node *n)
 {
-	if (n->parser->thread != NULL && janitor_poll(n->parser->thread))
+	if (n->parser->thread != nullptr && janitor_poll(n->parser->thread))
 		node_wake(n);
 }

@@ -16,7 +16,7 @@ void parser_stop(struct node *n);
 void parser_close(struct node *n);
 
 /* RK_NO_LEADER: the thread has ended. Any other error: it cannot start. */
-RK_CHECKED enum rk_code parser_start(struct node *n, struct rk_error *err);
+[[nodiscard]] enum rk_code parser_start(struct node *n, struct rk_error *err);
 
 /* Queue a job, as for janitor_submit(). False: parser_start() fails. */
 bool parser_submit(struct node *n, struct job *job);

@@ -50,7 +50,7 @@ record_open(const char *path, const struct trace *trace,
 void
 record_close(struct event_log *r)
 {
-	if (r == NULL)
+	if (r == nullptr)
 		return;
 	if (r->fd >= 0)
 		close(r->fd);
@@ -84,7 +84,7 @@ void
 record_start(struct event_log *r, const struct core_settings *settings,
 	     const struct core_start *start)
 {
-	if (r == NULL)
+	if (r == nullptr)
 		return;
 	event_text_start(&r->line, settings, start);
 	write_line(r);

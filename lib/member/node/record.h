@@ -18,15 +18,16 @@ struct event_log;
 /* Append to the file `path`, which is created if it is missing. Several members
  * on a machine may use the same file. RK_USAGE if it cannot be opened. `trace`
  * must stay valid. */
-RK_CHECKED enum rk_code record_open(const char *path, const struct trace *trace,
-				    struct event_log **record,
-				    struct rk_error *err);
-void record_close(struct event_log *r); /* `r` may be NULL. */
+[[nodiscard]] enum rk_code record_open(const char *path,
+				       const struct trace *trace,
+				       struct event_log **record,
+				       struct rk_error *err);
+void record_close(struct event_log *r); /* `r` may be null. */
 
-/* Record how the core was made. Nothing is recorded if `r` is NULL. */
+/* Record how the core was made. Nothing is recorded if `r` is null. */
 void record_start(struct event_log *r, const struct core_settings *settings,
 		  const struct core_start *start);
-/* Record an event before its step. `r` must not be NULL. */
+/* Record an event before its step. `r` must not be null. */
 void record_event(struct event_log *r, rk_id id, const struct event *ev);
 
 #endif /* MEMBER_NODE_RECORD_H */

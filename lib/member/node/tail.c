@@ -68,16 +68,16 @@ tail_append(struct tail *t, const struct step_lines *lines)
 	c->refs = 1;
 	c->first = lines->first;
 	c->count = lines->count;
-	c->ends = mem_resize(NULL, (size_t)lines->count, sizeof *c->ends);
+	c->ends = mem_resize(nullptr, (size_t)lines->count, sizeof *c->ends);
 	for (i = 0; i < lines->count; i++) {
 		end += lines->sizes[i];
 		c->ends[i] = end;
 	}
-	if (lines->payload != NULL) {
+	if (lines->payload != nullptr) {
 		c->payload = payload_ref(lines->payload);
 		c->lines = (struct slice){lines->lines, end};
 	} else {
-		struct bytes copy = {0};
+		struct bytes copy = {};
 
 		bytes_append(&copy, lines->lines, end);
 		c->payload = payload_new_take(&copy);
@@ -222,10 +222,10 @@ tail_share(const struct tail *t, rk_index from, rk_index to)
 	rk_index end;
 
 	if (t->count == 0 || from < tail_first(t))
-		return NULL;
+		return nullptr;
 	c = at(t, find(t, from));
 	if (to > c->first + c->count)
-		return NULL;
+		return nullptr;
 	lines = look(c, from, to, SIZE_MAX, &end);
 	return payload_new_part(c->payload, lines);
 }

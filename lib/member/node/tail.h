@@ -41,7 +41,7 @@ struct step_lines {
 	const uint8_t *lines;
 	const uint32_t *sizes;
 	/* The buffer that holds the lines. It is kept while they are needed;
-	 * NULL: the lines are copied. */
+	 * null: the lines are copied. */
 	struct payload *payload;
 };
 
@@ -73,7 +73,7 @@ struct slice tail_look(const struct tail *t, rk_index from, rk_index to,
 		       size_t max_bytes, rk_index *end);
 
 /* The lines of the entries [from, to) as a payload, if all are in one chunk;
- * else NULL. The caller releases the payload. */
+ * else null. The caller releases the payload. */
 struct payload *tail_share(const struct tail *t, rk_index from, rk_index to);
 
 #endif /* MEMBER_NODE_TAIL_H */

@@ -32,7 +32,7 @@ fill(struct entry_reader *r, rk_index index, struct rk_error *err)
 		r->piece_bytes *= 4;
 	r->lines.len = 0;
 	r->from = index;
-	r->line = (struct line){.index = 0};
+	r->line = (struct line){};
 	if (index >= end)
 		error_set(err, RK_ABSENT, "no entry %" PRIu64, index);
 	else if (history_read(machine_history(r->node->machine), index, end,
@@ -48,7 +48,7 @@ entry_reader_step(struct entry_reader *r, rk_index index, struct rk_error *err)
 	if ((index < r->from || index >= r->to) && fill(r, index, err))
 		return err->code;
 	if (r->line.index == 0 || r->line.index > index) {
-		r->line = (struct line){.index = 0};
+		r->line = (struct line){};
 		r->text = r->lines.data;
 	}
 	while (r->line.index != index) {

@@ -26,19 +26,19 @@ struct entry_reader {
 void entry_reader_close(struct entry_reader *r);
 
 /* Read an entry into `r->line`. */
-RK_CHECKED enum rk_code entry_reader_step(struct entry_reader *r,
-					  rk_index index, struct rk_error *err);
+[[nodiscard]] enum rk_code
+entry_reader_step(struct entry_reader *r, rk_index index, struct rk_error *err);
 
 /* The same, and scan it in full. `*line` is valid until the next call. */
-RK_CHECKED enum rk_code entry_reader_scan(struct entry_reader *r,
-					  rk_index index, struct line *line,
-					  struct rk_error *err);
+[[nodiscard]] enum rk_code entry_reader_scan(struct entry_reader *r,
+					     rk_index index, struct line *line,
+					     struct rk_error *err);
 
 /* Like entry_reader_scan(), for the newest entry of a job's key. */
-RK_CHECKED enum rk_code entry_reader_key(struct entry_reader *r,
-					 const char *group,
-					 enum group_key_kind kind, rk_index job,
-					 struct line *line,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code entry_reader_key(struct entry_reader *r,
+					    const char *group,
+					    enum group_key_kind kind,
+					    rk_index job, struct line *line,
+					    struct rk_error *err);
 
 #endif /* MEMBER_QUEUE_ENTRY_READER_H */

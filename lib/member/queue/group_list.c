@@ -19,7 +19,7 @@ group_list_find(const struct keys *keys, struct slice name, struct group *g)
 		 (const char *)name.data);
 	if (g->name[0] == KEY_RESERVED)
 		return false;
-	g->position = g->selection = (struct key_entry){.index = 0};
+	g->position = g->selection = (struct key_entry){};
 	has_position = keys_find_in(keys, KEY_POSITIONS, g->name, &g->position);
 	return keys_find_in(keys, KEY_SELECTIONS, g->name, &g->selection) ||
 	       has_position;
@@ -75,7 +75,7 @@ enum rk_code
 group_list_selection(struct node *n, const struct group *g, struct selection *s,
 		     bool *is_known, struct rk_error *err)
 {
-	struct bytes text = {0};
+	struct bytes text = {};
 	enum rk_code rc = RK_OK;
 
 	if (g->selection.index != 0)

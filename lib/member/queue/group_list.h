@@ -35,7 +35,7 @@ bool group_list_find(const struct keys *keys, struct slice name,
 
 /* Read which entries are the group's jobs. `*is_known` is false if that is not
  * recorded, erased or malformed. */
-RK_CHECKED enum rk_code
+[[nodiscard]] enum rk_code
 group_list_selection(struct node *n, const struct group *g, struct selection *s,
 		     bool *is_known, struct rk_error *err);
 

@@ -48,7 +48,7 @@ group_setup_check(const struct job_group *g, struct rk_error *err)
 	}
 	if (check_head(g, err))
 		return err->code;
-	if (g->selection != NULL)
+	if (g->selection != nullptr)
 		return RK_OK;
 	if (g->selection_index == 0) {
 		error_set(err, RK_REJECTED,
@@ -89,7 +89,7 @@ delete_leftovers(const struct node *n, const struct job_group *g,
 			n, b,
 			job_key_join(key, KEY_ATTEMPTS, g->name, suffixes[i]));
 	for (const struct job_row *row = job_rows_next(&g->rows, 0, ROW_ANY);
-	     row != NULL && b->body.count < BATCH_KEYS;
+	     row != nullptr && b->body.count < BATCH_KEYS;
 	     row = job_rows_next(&g->rows, row->job + 1, ROW_ANY)) {
 		if (row->copy != 0)
 			queue_batch_delete(b, job_key_of(key, g->name,
@@ -114,7 +114,7 @@ group_setup_check_finished(struct job_source *s, struct rk_error *err)
 
 	if (!job_table_exists(g) || is_half_made)
 		return RK_OK;
-	if (g->head.next == 0 || g->selection == NULL) {
+	if (g->head.next == 0 || g->selection == nullptr) {
 		error_set(err, RK_REJECTED,
 			  "the group %s may have unfinished jobs, as its state "
 			  "is unreadable",
@@ -161,7 +161,7 @@ is_listed(const struct queue_change *c, rk_index job, size_t *passed)
 {
 	while (*passed < c->job_count && c->jobs[*passed] < job)
 		++*passed;
-	return c->jobs == NULL ||
+	return c->jobs == nullptr ||
 	       (*passed < c->job_count && c->jobs[*passed] == job);
 }
 
@@ -178,7 +178,7 @@ group_setup_drop(const struct job_group *g, struct queue_change *c,
 		const struct job_row *const row =
 			job_rows_next(&g->rows, done->after + 1, ROW_ANY);
 
-		done->is_complete = row == NULL || row->job >= c->before ||
+		done->is_complete = row == nullptr || row->job >= c->before ||
 				    (c->kinds & 1U << ROW_FAILED) == 0;
 		if (done->is_complete)
 			return;
@@ -261,7 +261,7 @@ static enum rk_code
 create(struct node *n, const struct job_group *g, struct group_wish *wish,
        struct queue_batch *b, struct rk_error *err)
 {
-	struct queue_head head = {.next = 0};
+	struct queue_head head = {};
 
 	if (find_start(n, wish->from, &head.next, err) ||
 	    prepare(n, g, wish, b, err))
@@ -323,7 +323,7 @@ change_keys(struct node *n, const struct job_group *g, struct group_wish *wish,
 		return error_hint(err, "pause the group, or stop them");
 	}
 	head.known = head.next;
-	if (g->selection != NULL)
+	if (g->selection != nullptr)
 		head.range_count = 0;
 	if (!head.is_old) /* Its conversion follows the selection. */
 		queue_batch_put_head(b, g->name, &head);
@@ -350,11 +350,11 @@ group_setup_join(struct node *n, const struct job_group *g,
 		wish->has_changed_keys = true;
 		return RK_OK;
 	}
-	if (s != NULL) {
+	if (s != nullptr) {
 		job_key_join(pattern, "", s->keys.text,
 			     s->keys.is_prefix ? "*" : "");
 		selection_text_format(present, sizeof present,
-				      s->has_unkeyed ? NULL : pattern);
+				      s->has_unkeyed ? nullptr : pattern);
 	}
 	if (strcmp(present, wish->selection) == 0) {
 		/* Otherwise two workers could take turns for ever. */

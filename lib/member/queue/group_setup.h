@@ -26,28 +26,28 @@ struct group_wish {
  * RK_ABSENT: `from` is not in the log. RK_FAILED: see group_setup_check(); or
  * it would have too many kept jobs. RK_NO_LEADER: those are still searched for;
  * call it again soon. */
-RK_CHECKED enum rk_code group_setup_join(struct node *n,
-					 const struct job_group *g,
-					 struct group_wish *wish,
-					 struct queue_batch *b,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code group_setup_join(struct node *n,
+					    const struct job_group *g,
+					    struct group_wish *wish,
+					    struct queue_batch *b,
+					    struct rk_error *err);
 
 /* RK_ABSENT: the group does not exist. RK_FAILED: its head or its selection is
  * unreadable. RK_REJECTED: it has no selection until a worker joins. */
-RK_CHECKED enum rk_code group_setup_check(const struct job_group *g,
-					  struct rk_error *err);
+[[nodiscard]] enum rk_code group_setup_check(const struct job_group *g,
+					     struct rk_error *err);
 
 /* RK_REJECTED: the group has unfinished jobs, or may have. RK_NO_LEADER: they
  * are still searched for; call it again soon. */
-RK_CHECKED enum rk_code group_setup_check_finished(struct job_source *s,
-						   struct rk_error *err);
+[[nodiscard]] enum rk_code group_setup_check_finished(struct job_source *s,
+						      struct rk_error *err);
 
 /* Delete the group's keys, except its failed keys. RK_REJECTED: it has workers.
  */
-RK_CHECKED enum rk_code group_setup_remove(struct node *n,
-					   const struct job_group *g,
-					   struct queue_batch *b,
-					   struct rk_error *err);
+[[nodiscard]] enum rk_code group_setup_remove(struct node *n,
+					      const struct job_group *g,
+					      struct queue_batch *b,
+					      struct rk_error *err);
 
 /* Delete the failed keys that a cancel selects, of a group that does not exist,
  * and set its result. */

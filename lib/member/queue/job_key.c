@@ -80,7 +80,7 @@ cut_last_part(struct slice *key)
 	const struct slice all = *key;
 	const uint8_t *const slash = memrchr(all.data, '/', all.len);
 
-	key->len = slash != NULL ? (size_t)(slash - all.data) : 0;
+	key->len = slash != nullptr ? (size_t)(slash - all.data) : 0;
 	return (struct slice){all.data + key->len + 1, all.len - key->len - 1};
 }
 

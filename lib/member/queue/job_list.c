@@ -25,9 +25,9 @@ job_list_seems_unfinished(const struct queue_view *v, rk_index job)
 {
 	const struct job_row *const row = job_rows_find(v->rows, job);
 
-	if (row != NULL && row->kind != ROW_OTHER)
+	if (row != nullptr && row->kind != ROW_OTHER)
 		return row->kind == ROW_WAITING;
-	return job >= v->head->next || queue_head_find(v->head, job) != NULL;
+	return job >= v->head->next || queue_head_find(v->head, job) != nullptr;
 }
 
 /* ---- walking ---- */
@@ -58,7 +58,7 @@ next_row(const struct queue_view *v, struct job_walk *w)
 		const struct job_row *const row =
 			job_rows_next(v->rows, w->at, kinds);
 
-		w->row = row != NULL ? row->job : NO_JOB;
+		w->row = row != nullptr ? row->job : NO_JOB;
 	}
 	return w->row;
 }
@@ -145,17 +145,17 @@ find_facts(struct job_source *s, rk_index job, enum job_state state,
 	if (state != JOB_STATE_DONE && state != JOB_STATE_UNKNOWN &&
 	    job_source_record(s, job, &f->record, &f->since_ms))
 		f->record.counts = row->counts;
-	if (r != NULL && r->counts.failed > f->record.counts.failed)
+	if (r != nullptr && r->counts.failed > f->record.counts.failed)
 		f->record.counts = r->counts;
 	if (state == JOB_STATE_QUEUED && f->since_ms == 0)
 		f->since_ms = f->origin.time_ms;
 	if (state == JOB_STATE_WAITING)
 		f->due_ms = row->due_ms;
-	if (r == NULL ||
+	if (r == nullptr ||
 	    (state != JOB_STATE_RUNNING && state != JOB_STATE_CANCELLING))
 		return;
 	worker = queue_view_lease(&s->view, r->worker);
-	f->record.host = slice_of(worker != NULL ? worker->host : "");
+	f->record.host = slice_of(worker != nullptr ? worker->host : "");
 	f->since_ms = r->since_ms;
 }
 

@@ -23,7 +23,7 @@ is_job(struct job_source *s)
 		if (intact.type == RK_ENTRY_GONE)
 			intact.type = RK_ENTRY_DATA;
 		s->has_its_key =
-			s->group->selection != NULL &&
+			s->group->selection != nullptr &&
 			selection_has(s->group->selection, &intact, false);
 	}
 	s->judged = line->index;
@@ -99,7 +99,7 @@ find(void *user, rk_index from, rk_index to, struct job_entry *e)
 	rk_index at = is_in_gap ? gap->to : from;
 	enum job_search found;
 
-	if (s->group->selection == NULL)
+	if (s->group->selection == nullptr)
 		return SEARCH_NONE;
 	found = search(s, &at, (to != 0 && to < last ? to : last) + 1, to == 0);
 	if (to == 0 && is_in_gap)
@@ -131,7 +131,7 @@ job_source_record(struct job_source *s, rk_index job, struct queue_record *r,
 	const struct job_row *const row = job_rows_find(s->view.rows, job);
 	struct line line;
 
-	if (row == NULL || row->record == 0 ||
+	if (row == nullptr || row->record == 0 ||
 	    entry_reader_key(&s->records, s->group->name, GROUP_KEY_RECORD, job,
 			     &line, &s->error))
 		return false;
@@ -166,7 +166,7 @@ job_source_data(struct job_source *s, rk_index job, bool is_failed,
 {
 	const struct job_row *const row = job_rows_find(s->view.rows, job);
 	const bool has_key =
-		row != NULL && (is_failed ? row->failed : row->copy) != 0;
+		row != nullptr && (is_failed ? row->failed : row->copy) != 0;
 	enum rk_code rc;
 
 	if (has_key)
@@ -179,7 +179,7 @@ job_source_data(struct job_source *s, rk_index job, bool is_failed,
 	else
 		return false;
 	if (!rc && (line->type != RK_ENTRY_DATA ||
-		    erased_find(&s->node->erasures.done, job) != NULL))
+		    erased_find(&s->node->erasures.done, job) != nullptr))
 		line->type = RK_ENTRY_GONE;
 	return !rc;
 }
@@ -211,7 +211,7 @@ recall_origin(struct job_source *s, rk_index job, struct job_beginning *o)
 	if (!key_is_valid(r.key.data, r.key.len))
 		return;
 	if (r.state == RECORD_OLD &&
-	    (selection == NULL ||
+	    (selection == nullptr ||
 	     !key_pattern_has(&selection->keys, r.key.data, r.key.len)))
 		return;
 	memcpy(o->key, r.key.data, r.key.len);
@@ -253,7 +253,7 @@ put_copy(struct job_source *s, rk_index job, const struct line *copy,
 	 struct bytes *out)
 {
 	struct rk_entry entry = {.index = job, .type = RK_ENTRY_DATA};
-	struct bytes data = {.data = NULL};
+	struct bytes data = {};
 	struct job_beginning o;
 
 	line_decode_data(copy, &data);
@@ -272,7 +272,7 @@ job_source_put_line(struct job_source *s, rk_index job, struct bytes *out)
 	const struct job_row *const row = job_rows_find(s->view.rows, job);
 	struct line copy;
 
-	if (row != NULL && row->kind == ROW_WAITING && row->copy != 0) {
+	if (row != nullptr && row->kind == ROW_WAITING && row->copy != 0) {
 		if (!job_source_data(s, job, false, &copy) ||
 		    copy.type != RK_ENTRY_DATA)
 			return false;
@@ -313,7 +313,7 @@ job_source_open(struct job_source *s, struct node *n, const struct job_group *g,
 					  .is_full = job_table_is_full(n)},
 				 .node = n,
 				 .group = g,
-				 .gap = gap != NULL ? gap : &s->own_gap,
+				 .gap = gap != nullptr ? gap : &s->own_gap,
 				 .portion = budget_portion(&n->budget)};
 	s->entries.node = s->keys.node = s->records.node = n;
 }

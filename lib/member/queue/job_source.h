@@ -36,7 +36,7 @@ struct job_source {
 };
 
 /* Call job_table_read() first. Searches to the end of the log update `gap`,
- * which may be NULL. */
+ * which may be null. */
 void job_source_open(struct job_source *s, struct node *n,
 		     const struct job_group *g, struct job_gap *gap);
 void job_source_close(struct job_source *s);

@@ -47,7 +47,7 @@ find_link(struct job_table *t, struct slice name)
 {
 	struct job_group **link = &t->buckets[bucket_of(name.data, name.len)];
 
-	while (*link != NULL &&
+	while (*link != nullptr &&
 	       (strlen((*link)->name) != name.len ||
 		memcmp((*link)->name, name.data, name.len) != 0))
 		link = &(*link)->chain;
@@ -59,7 +59,7 @@ add_group(struct job_table *t, struct slice name)
 {
 	struct job_group **const link = find_link(t, name);
 
-	if (*link == NULL) {
+	if (*link == nullptr) {
 		*link = mem_alloc(1, sizeof **link + name.len + 1);
 		memcpy((*link)->name, name.data, name.len);
 	}
@@ -74,7 +74,7 @@ clear_group(struct job_group *g)
 	mem_free(g->selection);
 	while (g->lease_count > 0)
 		mem_free(g->names[--g->lease_count].name);
-	g->selection = NULL;
+	g->selection = nullptr;
 	g->head_index = g->selection_index = 0;
 }
 
@@ -95,8 +95,8 @@ list_group(struct job_table *t, struct job_group *g)
 	if (g->is_listed)
 		return;
 	g->is_listed = true;
-	g->next_listed = NULL;
-	*(t->listed != NULL ? t->listed_end : &t->listed) = g;
+	g->next_listed = nullptr;
+	*(t->listed != nullptr ? t->listed_end : &t->listed) = g;
 	t->listed_end = &g->next_listed;
 }
 
@@ -123,13 +123,13 @@ job_table_next(const struct node *n, const struct job_group *last)
 {
 	size_t i = 0;
 
-	if (last != NULL && last->chain != NULL)
+	if (last != nullptr && last->chain != nullptr)
 		return last->chain;
-	if (last != NULL)
+	if (last != nullptr)
 		i = bucket_of(last->name, strlen(last->name)) + 1;
-	while (i < BUCKETS && n->job_table->buckets[i] == NULL)
+	while (i < BUCKETS && n->job_table->buckets[i] == nullptr)
 		i++;
-	return i < BUCKETS ? n->job_table->buckets[i] : NULL;
+	return i < BUCKETS ? n->job_table->buckets[i] : nullptr;
 }
 
 bool
@@ -178,7 +178,7 @@ note_job(struct node *n, struct job_group *g, const struct group_key *k,
 {
 	const struct job_row *const old = job_rows_find(&g->rows, k->job);
 	struct job_row row =
-		old != NULL ? *old : (struct job_row){.job = k->job};
+		old != nullptr ? *old : (struct job_row){.job = k->job};
 	rk_index *const index = k->kind == GROUP_KEY_RECORD   ? &row.record
 				: k->kind == GROUP_KEY_FAILED ? &row.failed
 							      : &row.copy;
@@ -256,14 +256,14 @@ note_lease(struct job_group *g, struct slice name, rk_index index)
 static struct job_group *
 note_key(struct node *n, struct slice key, rk_index index, struct slice line)
 {
-	struct key_entry entry = {.index = 0};
+	struct key_entry entry = {};
 	struct slice name;
 	const enum job_key_kind kind = job_key_read(key, &name);
 	struct group_key k;
 	struct job_group *g;
 
 	if (kind == JOB_KEY_NONE)
-		return NULL;
+		return nullptr;
 	g = add_group(n->job_table, name);
 	keys_find(n->table.keys, key, &entry);
 	if (entry.index != index)
@@ -286,7 +286,7 @@ job_table_note(struct node *n, const struct line *line, struct slice text)
 	if (line->key.len == 0 ||
 	    (!line_is_reserved(line) &&
 	     !group_key_is_set_aside(line->key.data, line->key.len)))
-		return NULL;
+		return nullptr;
 	return note_key(
 		n, (struct slice){(const uint8_t *)key, line_key(line, key)},
 		line->index, text);
@@ -326,7 +326,7 @@ job_table_version(const struct node *n)
 {
 	const struct job_table *const t = n->job_table;
 
-	return key_table(n) != NULL && t->is_loaded && is_current(n)
+	return key_table(n) != nullptr && t->is_loaded && is_current(n)
 		       ? t->version
 		       : 0;
 }
@@ -338,7 +338,7 @@ begin_loading(struct node *n)
 {
 	struct job_table *const t = n->job_table;
 
-	for (struct job_group *g = job_table_next(n, NULL); g != NULL;
+	for (struct job_group *g = job_table_next(n, nullptr); g != nullptr;
 	     g = job_table_next(n, g)) {
 		clear_group(g);
 		list_group(t, g);
@@ -361,7 +361,7 @@ load_keys(struct node *n, struct portion portion)
 
 	while (t->key_row < keys_rows(keys)) {
 		if (keys_row(keys, t->key_row++, &key, &entry))
-			note_key(n, key, 0, (struct slice){NULL, 0});
+			note_key(n, key, 0, (struct slice){nullptr, 0});
 		if (t->key_row % STEP_KEYS == 0 &&
 		    budget_portion_is_over(portion))
 			return;
@@ -375,7 +375,7 @@ static bool
 is_urgent(const struct job_group *g, const struct job_row *row)
 {
 	return row->job >= g->head.next || row->record > g->head_index ||
-	       queue_head_find(&g->head, row->job) != NULL;
+	       queue_head_find(&g->head, row->job) != nullptr;
 }
 
 /* Read the unread rows from the job `*from` on, or only the urgent ones, and
@@ -390,7 +390,7 @@ read_rows(struct node *n, struct job_group *g, rk_index *from, bool only_urgent,
 	size_t count = 0;
 
 	while (!rc && (unread = job_rows_next(&g->rows, *from,
-					      1U << ROW_UNREAD)) != NULL) {
+					      1U << ROW_UNREAD)) != nullptr) {
 		struct job_row row = *unread;
 		struct line line;
 
@@ -439,7 +439,7 @@ read_selection(struct node *n, struct job_group *g, const struct group *keys,
 	if (group_list_selection(n, keys, &s, &is_known, err))
 		return err->code;
 	mem_free(g->selection);
-	g->selection = is_known ? mem_dup(&s, sizeof s) : NULL;
+	g->selection = is_known ? mem_dup(&s, sizeof s) : nullptr;
 	g->selection_index = keys->selection.index;
 	return RK_OK;
 }
@@ -478,7 +478,7 @@ read_leases(struct node *n, struct job_group *g, struct rk_error *err)
 {
 	for (size_t i = 0; i < g->lease_count; i++) {
 		char key[JOB_KEY_BYTES];
-		struct key_entry entry = {.at = 0};
+		struct key_entry entry = {};
 		struct slice text;
 
 		if (g->names[i].is_read)
@@ -536,7 +536,7 @@ is_empty(const struct node *n, const struct job_group *g)
 {
 	struct group ignored;
 
-	return g->queue == NULL && g->rows.block_count == 0 &&
+	return g->queue == nullptr && g->rows.block_count == 0 &&
 	       g->lease_count == 0 &&
 	       !group_list_find(key_table(n), slice_of(g->name), &ignored);
 }
@@ -549,7 +549,7 @@ visit_listed(struct node *n, struct portion portion)
 	enum rk_code rc = RK_OK;
 	struct rk_error err;
 
-	while (t->listed != NULL && !rc) {
+	while (t->listed != nullptr && !rc) {
 		struct job_group *const g = t->listed;
 		rk_index from = 0;
 
@@ -572,11 +572,11 @@ job_table_deadline_ms(const struct node *n)
 {
 	const struct job_table *const t = n->job_table;
 
-	if (key_table(n) == NULL || n->apply.is_paused)
+	if (key_table(n) == nullptr || n->apply.is_paused)
 		return 0;
 	if (!t->is_loaded || !is_current(n))
 		return n->now_ms;
-	if (t->listed == NULL)
+	if (t->listed == nullptr)
 		return 0;
 	return t->retry_ms > n->now_ms ? t->retry_ms : n->now_ms;
 }
@@ -586,7 +586,7 @@ job_table_tick(struct node *n)
 {
 	struct portion portion;
 
-	if (job_table_deadline_ms(n) != n->now_ms || key_table(n) == NULL)
+	if (job_table_deadline_ms(n) != n->now_ms || key_table(n) == nullptr)
 		return;
 	portion = budget_portion(&n->budget);
 	if (!is_current(n))
@@ -609,7 +609,7 @@ job_table_close(struct node *n)
 	struct job_table *const t = n->job_table;
 
 	for (size_t i = 0; i < BUCKETS; i++) {
-		while (t->buckets[i] != NULL)
+		while (t->buckets[i] != nullptr)
 			free_group(t, t->buckets[i]);
 	}
 	bytes_close(&t->text);

@@ -23,18 +23,18 @@ struct job_group {
 	/* `next` is 0 if the group does not exist, or its head is unreadable. A
 	 * group that has only a selection has an old head. */
 	struct queue_head head;
-	struct selection *selection; /* NULL: it is missing or unreadable. */
+	struct selection *selection; /* Null: it is missing or unreadable. */
 	struct queue_lease *leases;  /* Ascending. */
 	struct lease_name {
 		char *name; /* The last part of its key. */
 		bool is_read;
-	} * names; /* One for each lease. */
+	} *names; /* One for each lease. */
 	size_t lease_count;
 	struct queue_lease *ended; /* As in struct queue_view. */
 	size_t ended_count;
 	bool is_paused;
 
-	struct queue *queue; /* That of services/queues.c; or NULL. */
+	struct queue *queue; /* That of services/queues.c; or null. */
 
 	/* The rest is private. */
 	size_t lease_cap, name_cap, ended_cap;
@@ -54,7 +54,7 @@ uint64_t job_table_deadline_ms(const struct node *n);
 bool job_table_advance(struct node *n, rk_index from, uint64_t count);
 
 /* `text` has the entry's line, and `line` is from line_head(). Returns the
- * group whose key this is; or NULL. */
+ * group whose key this is; or null. */
 struct job_group *job_table_note(struct node *n, const struct line *line,
 				 struct slice text);
 
@@ -62,7 +62,7 @@ struct job_group *job_table_note(struct node *n, const struct line *line,
  * all keys of the applied entries now, and must not be used. */
 uint64_t job_table_version(const struct node *n);
 
-/* NULL: no key has this name. */
+/* Null: no key has this name. */
 struct job_group *job_table_find(const struct node *n, const char *name);
 
 /* Find the name, or add it. Call job_table_release() afterwards. */
@@ -71,15 +71,15 @@ struct job_group *job_table_add(struct node *n, const char *name);
 /* Free `g` in a later pass, if it then has neither keys nor a `queue`. */
 void job_table_release(struct node *n, struct job_group *g);
 
-/* The group after `last`, which is NULL at first, in no particular order. */
+/* The group after `last`, which is null at first, in no particular order. */
 struct job_group *job_table_next(const struct node *n,
 				 const struct job_group *last);
 
 /* Read what a queue_view needs of the group. RK_REJECTED: that takes more than
  * this portion; call it again. */
-RK_CHECKED enum rk_code job_table_read(struct node *n, struct job_group *g,
-				       struct portion portion,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code job_table_read(struct node *n, struct job_group *g,
+					  struct portion portion,
+					  struct rk_error *err);
 
 /* Whether the group has a head or a selection. Call job_table_read() first. */
 bool job_table_exists(const struct job_group *g);

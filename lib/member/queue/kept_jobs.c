@@ -17,14 +17,15 @@ kept_jobs_close(struct kept_jobs *k)
 {
 	mem_free(k->selection);
 	kept_copies_close(&k->copies);
-	*k = (struct kept_jobs){.selection = NULL};
+	*k = (struct kept_jobs){};
 }
 
 bool
 kept_jobs_can_resume(const struct kept_jobs *k, const struct job_group *g,
 		     const char *selection)
 {
-	return k->selection != NULL && strcmp(k->selection, selection) == 0 &&
+	return k->selection != nullptr &&
+	       strcmp(k->selection, selection) == 0 &&
 	       g->rows.counts[ROW_WAITING] == k->count;
 }
 
@@ -54,7 +55,8 @@ search(struct kept_jobs *k, struct node *n, const char *group,
 						  .to = LIMIT_NUMBER,
 						  .times = SUMS_ANY_TIME,
 						  .user = &s},
-				       .keys = s.has_unkeyed ? NULL : &s.keys,
+				       .keys = s.has_unkeyed ? nullptr
+							     : &s.keys,
 				       .most = UINT64_MAX,
 				       .wants = is_job};
 	size_t bytes = 0;
@@ -79,7 +81,7 @@ add_job(struct kept_jobs *k, const char *group, const struct line *copy,
 	struct queue_record record = {.state = RECORD_WAITING,
 				      .end = END_RETURNED};
 	char key[JOB_KEY_BYTES], own_key[LIMIT_KEY_BYTES + 1] = "";
-	struct bytes data = {.data = NULL};
+	struct bytes data = {};
 	struct line job;
 
 	if (copy->type == RK_ENTRY_DATA)

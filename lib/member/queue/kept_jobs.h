@@ -32,9 +32,9 @@ void kept_jobs_begin(struct kept_jobs *k, const char *selection);
 
 /* Add the next jobs to `b`; none: there are no more, or they `are_too_many`.
  * RK_REJECTED: the portion is over. After any error, call it again. */
-RK_CHECKED enum rk_code kept_jobs_add(struct kept_jobs *k, struct node *n,
-				      const struct job_group *g,
-				      struct queue_batch *b,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code kept_jobs_add(struct kept_jobs *k, struct node *n,
+					 const struct job_group *g,
+					 struct queue_batch *b,
+					 struct rk_error *err);
 
 #endif /* MEMBER_QUEUE_KEPT_JOBS_H */

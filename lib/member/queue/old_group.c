@@ -18,7 +18,7 @@ struct conversion {
 bool
 old_group_is_pending(const struct job_group *g)
 {
-	return g->head.is_old && g->selection != NULL;
+	return g->head.is_old && g->selection != nullptr;
 }
 
 enum rk_code
@@ -58,7 +58,8 @@ is_in_range(struct conversion *c, const struct job_row *row)
 	if (row->copy != 0 || row->failed > c->source->group->selection_index)
 		return false;
 	r = queue_head_find(c->draft.view->head, row->job);
-	return r != NULL && draft_next_job(&c->draft, r, row->job) == row->job;
+	return r != nullptr &&
+	       draft_next_job(&c->draft, r, row->job) == row->job;
 }
 
 /* A job without data stays where it is; the step cancels it, or shows its loss.
@@ -170,14 +171,14 @@ add_range(struct conversion *c, struct job_range r)
 	draft_add_range(d, r);
 	for (const struct job_row *row =
 		     job_rows_next(v->rows, r.first, ROW_ANY);
-	     row != NULL && row->job <= r.last;
+	     row != nullptr && row->job <= r.last;
 	     row = job_rows_next(v->rows, row->job + 1, ROW_ANY)) {
 		const struct job_range *const rest =
 			queue_head_find(&d->plan.head, row->job);
 		const bool stays = is_in_range(c, row);
 		struct job_range job;
 
-		if (rest == NULL || (stays && row->record == 0))
+		if (rest == nullptr || (stays && row->record == 0))
 			continue;
 		job = draft_cut_out(d, rest, row->job, row->job);
 		job.counts = row->counts;
@@ -190,8 +191,8 @@ add_range(struct conversion *c, struct job_range r)
 static void
 read_success(struct job_source *s, struct queue_head *h)
 {
-	struct line_cursor cursor = {.at = 0};
-	struct bytes text = {.data = NULL};
+	struct line_cursor cursor = {};
+	struct bytes text = {};
 	char key[JOB_KEY_BYTES];
 	const uint8_t *ignored;
 	struct key_entry note;

@@ -22,8 +22,8 @@
 bool old_group_is_pending(const struct job_group *g);
 
 /* RK_REJECTED: an old lease keeps the group from being converted. */
-RK_CHECKED enum rk_code old_group_check_leases(const struct job_group *g,
-					       struct rk_error *err);
+[[nodiscard]] enum rk_code old_group_check_leases(const struct job_group *g,
+						  struct rk_error *err);
 
 /* Add the entries for the next part of the conversion. Call this like the
  * functions of group_setup.h, while the group is pending, has no old lease, and

@@ -74,7 +74,7 @@ void
 queue_batch_close(struct queue_batch *b)
 {
 	append_body_close(&b->body);
-	*b = (struct queue_batch){.entry_cap = 0};
+	*b = (struct queue_batch){};
 }
 
 /* ---- the writes of a step ---- */

@@ -17,33 +17,33 @@
 #define HEAD_WORDS(h)                                                          \
 	{                                                                      \
 		WORD("next", WORD_REQUIRED, (h).next),                         \
-			WORD("known", WORD_REQUIRED, (h).known),               \
-			WORD("ok", WORD_NUMBER, (h).ok_ms),                    \
-			WORD("ok_began", WORD_NUMBER, (h).ok_began_ms),        \
-			WORD("failed_after", WORD_NUMBER, (h).failed_after),   \
-			WORD("due_from", WORD_NUMBER, (h).due_from),           \
-			WORD("prefers_due", WORD_FLAG, (h).prefers_due),       \
+		WORD("known", WORD_REQUIRED, (h).known),                       \
+		WORD("ok", WORD_NUMBER, (h).ok_ms),                            \
+		WORD("ok_began", WORD_NUMBER, (h).ok_began_ms),                \
+		WORD("failed_after", WORD_NUMBER, (h).failed_after),           \
+		WORD("due_from", WORD_NUMBER, (h).due_from),                   \
+		WORD("prefers_due", WORD_FLAG, (h).prefers_due),               \
 	}
 
 #define RANGE_WORDS(r)                                                         \
 	{                                                                      \
 		WORD("worker", WORD_NUMBER, (r).worker),                       \
-			WORD("claim", WORD_NUMBER, (r).claim),                 \
-			WORD("since", WORD_NUMBER, (r).since_ms),              \
-			WORD("failed", WORD_NUMBER, (r).counts.failed),        \
-			WORD("lost", WORD_NUMBER, (r).counts.lost),            \
-			WORD("stopped", WORD_NUMBER, (r).counts.stopped),      \
-			WORD("team", WORD_HEX, (r).counts.team),               \
-			WORD("due", WORD_FLAG, (r).is_due),                    \
-			WORD("cancelled", WORD_FLAG, (r).is_cancelled),        \
+		WORD("claim", WORD_NUMBER, (r).claim),                         \
+		WORD("since", WORD_NUMBER, (r).since_ms),                      \
+		WORD("failed", WORD_NUMBER, (r).counts.failed),                \
+		WORD("lost", WORD_NUMBER, (r).counts.lost),                    \
+		WORD("stopped", WORD_NUMBER, (r).counts.stopped),              \
+		WORD("team", WORD_HEX, (r).counts.team),                       \
+		WORD("due", WORD_FLAG, (r).is_due),                            \
+		WORD("cancelled", WORD_FLAG, (r).is_cancelled),                \
 	}
 
 #define TEAM_WORDS(t)                                                          \
 	{                                                                      \
 		WORD("id", WORD_HEX, (t).id),                                  \
-			WORD("failures", WORD_NUMBER, (t).failures),           \
-			WORD("tried", WORD_NUMBER, (t).tried_ms),              \
-			WORD("succeeded", WORD_FLAG, (t).has_succeeded),       \
+		WORD("failures", WORD_NUMBER, (t).failures),                   \
+		WORD("tried", WORD_NUMBER, (t).tried_ms),                      \
+		WORD("succeeded", WORD_FLAG, (t).has_succeeded),               \
 	}
 
 void
@@ -51,7 +51,7 @@ queue_head_close(struct queue_head *h)
 {
 	mem_free(h->ranges);
 	mem_free(h->teams);
-	*h = (struct queue_head){.next = 0};
+	*h = (struct queue_head){};
 }
 
 struct queue_head
@@ -100,7 +100,7 @@ queue_head_find(const struct queue_head *h, rk_index index)
 	const size_t i = queue_head_seek(h, index);
 
 	return i < h->range_count && h->ranges[i].first <= index ? &h->ranges[i]
-								 : NULL;
+								 : nullptr;
 }
 
 static bool
@@ -220,7 +220,7 @@ parse_old(struct queue_head *h, struct slice line)
 	while (line.len > 0) {
 		struct slice worker = words_cut(&line, ' ');
 		const struct slice bounds = words_cut(&worker, '@');
-		struct job_range r = {.first = 0};
+		struct job_range r = {};
 
 		if (!parse_index(worker, &r.worker))
 			return false;
@@ -236,7 +236,7 @@ parse_old(struct queue_head *h, struct slice line)
 static bool
 parse_team(struct queue_head *h, struct slice line)
 {
-	struct job_team t = {.id = 0};
+	struct job_team t = {};
 	const struct word words[] = TEAM_WORDS(t);
 
 	if (!words_read(line, words, LEN(words)))
@@ -249,7 +249,7 @@ static bool
 parse_line(struct queue_head *h, struct slice line)
 {
 	const struct slice first = words_cut(&line, ' ');
-	struct job_range r = {.first = 0};
+	struct job_range r = {};
 	const struct word words[] = RANGE_WORDS(r);
 
 	if (first.len == strlen(TEAM) &&

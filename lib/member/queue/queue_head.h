@@ -86,7 +86,7 @@ rk_index queue_head_first(const struct queue_head *h);
 /* The number of the ranges that end before this entry. */
 size_t queue_head_seek(const struct queue_head *h, rk_index index);
 
-/* The range that has this entry; or NULL. */
+/* The range that has this entry; or null. */
 struct job_range *queue_head_find(const struct queue_head *h, rk_index index);
 
 /* Add a range that overlaps no other; and remove one. Both move the others. */

@@ -11,11 +11,11 @@
 #define LEASE_WORDS(l)                                                         \
 	{                                                                      \
 		WORD("team", WORD_HEX, (l).team),                              \
-			WORD("batch", WORD_REQUIRED, (l).batch),               \
-			WORD("tries", WORD_NUMBER, (l).tries),                 \
-			WORD("backoff", WORD_NUMBER, (l).backoff_ms),          \
-			WORD("backoff_max", WORD_NUMBER, (l).backoff_most_ms), \
-			WORD("skip", WORD_FLAG, (l).skips),                    \
+		WORD("batch", WORD_REQUIRED, (l).batch),                       \
+		WORD("tries", WORD_NUMBER, (l).tries),                         \
+		WORD("backoff", WORD_NUMBER, (l).backoff_ms),                  \
+		WORD("backoff_max", WORD_NUMBER, (l).backoff_most_ms),         \
+		WORD("skip", WORD_FLAG, (l).skips),                            \
 	}
 
 void

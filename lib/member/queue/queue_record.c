@@ -82,7 +82,7 @@ parse_int(struct slice text, int *number)
 static rk_index
 lease_of(struct slice condition)
 {
-	struct slice last = {NULL, 0};
+	struct slice last = {nullptr, 0};
 	rk_index index;
 
 	while (condition.len > 0)

@@ -69,7 +69,7 @@ struct queue_change {
 	 * kinds is for the listed jobs that are unfinished. */
 	unsigned kinds;
 	rk_index seen;
-	const rk_index *jobs; /* Ascending; NULL: all. */
+	const rk_index *jobs; /* Ascending; null: all. */
 	size_t job_count;
 	rk_index after, before; /* Only the jobs between these two. */
 	/* Set by the step. They hold once its writes, if any, are applied. */

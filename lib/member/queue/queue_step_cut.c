@@ -52,7 +52,7 @@ step_copy(struct draft *d, rk_index job)
 	struct job_entry data;
 
 	if (job < cut->copy_from || job >= cut->copy_to ||
-	    (row != NULL && row->copy != 0) ||
+	    (row != nullptr && row->copy != 0) ||
 	    !draft_find_data(d, job, false, &data))
 		return;
 	if (!data.is_erased) {
@@ -73,7 +73,7 @@ step_copy_waiting(struct draft *d)
 		const struct job_row *const row =
 			queue_view_uncopied(d->view, from, cut->copy_to);
 
-		if (row == NULL)
+		if (row == nullptr)
 			return;
 		if (!draft_has_touched(d, row->job))
 			step_copy(d, row->job);

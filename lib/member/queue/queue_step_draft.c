@@ -14,7 +14,7 @@ draft_worker(const struct draft *d, rk_index lease)
 {
 	const struct queue_lease *const l = queue_view_lease(d->view, lease);
 
-	return l != NULL ? &d->workers[l - d->view->leases] : NULL;
+	return l != nullptr ? &d->workers[l - d->view->leases] : nullptr;
 }
 
 bool
@@ -72,7 +72,7 @@ draft_add_range(struct draft *d, struct job_range r)
 
 	queue_head_add(&d->plan.head, r);
 	d->has_changed = true;
-	if (w != NULL)
+	if (w != nullptr)
 		w->range_count++;
 }
 
@@ -86,12 +86,12 @@ draft_cut_out(struct draft *d, const struct job_range *r, rk_index first,
 	part.last = last < r->last ? last : r->last;
 	part.first = draft_next_job(d, &part, first);
 	if (part.first == 0 || part.first > part.last)
-		return (struct job_range){.first = 0};
+		return (struct job_range){};
 	before.last = part.first - 1;
 	after.first = draft_next_job(d, r, part.last + 1);
 	queue_head_remove(&d->plan.head, r);
 	d->has_changed = true;
-	if (w != NULL)
+	if (w != nullptr)
 		w->range_count--;
 	if (before.first <= before.last)
 		draft_add_range(d, before);
@@ -160,7 +160,7 @@ draft_align_keys(struct draft *d, rk_index job, enum record_state state)
 {
 	const struct job_row *const row = job_rows_find(d->view->rows, job);
 
-	if (row == NULL || state < RECORD_WAITING)
+	if (row == nullptr || state < RECORD_WAITING)
 		return;
 	if (state != RECORD_FAILED && row->failed != 0)
 		draft_write(d, DELETE_FAILED, job);
@@ -207,12 +207,12 @@ draft_cancel(struct draft *d, rk_index job)
 	const struct job_row *const row = job_rows_find(d->view->rows, job);
 	struct queue_record record = {.state = RECORD_CANCELLED,
 				      .end = END_RETURNED};
-	struct job_range part = {.first = 0};
+	struct job_range part = {};
 
-	if (r != NULL ? r->is_cancelled
-		      : row != NULL && row->kind == ROW_CANCELLED)
+	if (r != nullptr ? r->is_cancelled
+			 : row != nullptr && row->kind == ROW_CANCELLED)
 		return false;
-	if (r != NULL)
+	if (r != nullptr)
 		part = draft_cut_out(d, r, job, job);
 	if (part.worker != 0) {
 		part.is_cancelled = true;
@@ -221,7 +221,7 @@ draft_cancel(struct draft *d, rk_index job)
 	}
 	if (part.first != 0)
 		record.counts = part.counts;
-	else if (row != NULL)
+	else if (row != nullptr)
 		record.counts = row->counts;
 	draft_record(d, WRITE_RECORD, job, record);
 	return true;

@@ -18,7 +18,7 @@
 struct ending {
 	struct job_range range;
 	const struct queue_outcome *outcome;
-	const struct queue_lease *worker; /* NULL: its lease is gone. */
+	const struct queue_lease *worker; /* Null: its lease is gone. */
 	bool precedes_success; /* The same report has a later success. */
 };
 
@@ -117,7 +117,7 @@ end_done(struct draft *d, const struct job_range *r)
 	const struct job_rows *const rows = d->view->rows;
 
 	for (const struct job_row *row = job_rows_next(rows, r->first, ROW_ANY);
-	     row != NULL && row->job <= r->last;
+	     row != nullptr && row->job <= r->last;
 	     row = job_rows_next(rows, row->job + 1, ROW_ANY)) {
 		if (draft_next_job(d, r, row->job) == row->job)
 			draft_delete_keys(d, row);
@@ -140,7 +140,7 @@ first_failure_ms(const struct draft *d, const struct ending *e, rk_index job)
 {
 	const struct job_row *const row = job_rows_find(d->view->rows, job);
 
-	if (row != NULL && row->first_ms != 0)
+	if (row != nullptr && row->first_ms != 0)
 		return row->first_ms;
 	return e->precedes_success && e->range.since_ms < d->in->now_ms
 		       ? e->range.since_ms
@@ -151,7 +151,7 @@ static void
 record_job(struct draft *d, const struct ending *e, rk_index job,
 	   struct queue_record record)
 {
-	struct job_entry data = {.bytes = 0};
+	struct job_entry data = {};
 
 	if (record.counts.failed > 0)
 		record.first_ms = first_failure_ms(d, e, job);
@@ -180,7 +180,7 @@ has_succeeded_before(const struct draft *d, const struct job_range *r,
 {
 	const struct job_row *const row = job_rows_find(d->view->rows, job);
 
-	return r->is_due && (row == NULL || row->kind != ROW_WAITING);
+	return r->is_due && (row == nullptr || row->kind != ROW_WAITING);
 }
 
 static const char *
@@ -188,7 +188,7 @@ host_of(const struct draft *d, const struct ending *e)
 {
 	const struct queue_view *const v = d->view;
 
-	if (e->worker != NULL)
+	if (e->worker != nullptr)
 		return e->worker->host;
 	for (size_t i = 0; i < v->ended_count; i++) {
 		if (v->ended[i].index == e->range.worker)
@@ -256,7 +256,7 @@ step_free_lost_claims(struct draft *d)
 		const struct job_range *const r = &h->ranges[i];
 		struct ending e = {.outcome = &lost};
 
-		if (r->worker == 0 || draft_worker(d, r->worker) != NULL)
+		if (r->worker == 0 || draft_worker(d, r->worker) != nullptr)
 			continue;
 		e.range = draft_cut_out(d, r, r->first, r->last);
 		end_jobs(d, &e);
@@ -346,7 +346,7 @@ step_report(struct draft *d, const struct queue_take *take)
 	size_t last_success = 0;
 	bool is_whole = true;
 
-	if (w == NULL)
+	if (w == nullptr)
 		return;
 	for (size_t i = 0; i < take->outcome_count; i++) {
 		if (take->outcomes[i].end == END_DONE)

@@ -77,7 +77,7 @@ delete_forgotten(struct draft *d, const struct job_range *r)
 	const struct job_rows *const rows = d->view->rows;
 
 	for (const struct job_row *row = job_rows_next(rows, r->first, ROW_ANY);
-	     row != NULL && row->job <= r->last &&
+	     row != nullptr && row->job <= r->last &&
 	     row->job < d->view->log.first;
 	     row = job_rows_next(rows, row->job + 1, ROW_ANY)) {
 		if (row->job == r->first ? row->kind != ROW_FAILED
@@ -94,7 +94,7 @@ skip_forgotten(struct draft *d)
 	const struct job_row *row;
 
 	for (row = queue_view_lost_row(d->view, 0);
-	     row != NULL && !draft_is_spent(d);
+	     row != nullptr && !draft_is_spent(d);
 	     row = queue_view_lost_row(d->view, row->job + 1)) {
 		if (!draft_has_touched(d, row->job))
 			draft_delete_keys(d, row);
@@ -136,7 +136,7 @@ is_new(const struct draft *d, const struct job_entry *e)
 }
 
 /* The last of up to `most` jobs from `first` on that fit into a claim. They are
- * within the free range `r`; or new ones, if that is NULL. */
+ * within the free range `r`; or new ones, if that is null. */
 static rk_index
 find_last(struct draft *d, const struct job_range *r, rk_index first,
 	  uint64_t most)
@@ -147,10 +147,10 @@ find_last(struct draft *d, const struct job_range *r, rk_index first,
 	size_t bytes = 0;
 
 	for (uint64_t count = 0;
-	     count < most && (r == NULL || e.index < r->last); count++) {
-		if (log->find(log->user, e.index + 1, r != NULL ? r->last : 0,
-			      &e) != SEARCH_FOUND ||
-		    (r == NULL && !is_new(d, &e)))
+	     count < most && (r == nullptr || e.index < r->last); count++) {
+		if (log->find(log->user, e.index + 1,
+			      r != nullptr ? r->last : 0, &e) != SEARCH_FOUND ||
+		    (r == nullptr && !is_new(d, &e)))
 			break;
 		bytes += e.bytes;
 		if (bytes > QUEUE_CLAIM_BYTES)
@@ -215,15 +215,15 @@ static void
 claim_new(struct draft *d, const struct bid *b, uint64_t most)
 {
 	struct queue_head *const h = &d->plan.head;
-	const struct job_range r = {.first = h->next,
-				    .last = find_last(d, NULL, h->next, most)};
+	const struct job_range r = {
+		.first = h->next, .last = find_last(d, nullptr, h->next, most)};
 
 	h->next = r.last + 1;
 	h->prefers_due = true;
 	claim(d, b, r);
 }
 
-/* The first job from `from` on that is due, and that `b` may get; or NULL. */
+/* The first job from `from` on that is due, and that `b` may get; or null. */
 static const struct job_row *
 find_due(struct draft *d, const struct bid *b, rk_index from)
 {
@@ -231,16 +231,16 @@ find_due(struct draft *d, const struct bid *b, rk_index from)
 	const struct job_row *row;
 
 	while ((row = job_rows_next_due(d->view->rows, from, d->in->now_ms,
-					&d->plan.wake_ms)) != NULL &&
+					&d->plan.wake_ms)) != nullptr &&
 	       row->job < h->next) {
 		const struct job_range *const r = queue_head_find(h, row->job);
 
-		if (r == NULL && !draft_has_touched(d, row->job) &&
+		if (r == nullptr && !draft_has_touched(d, row->job) &&
 		    may_try(d, b, row->counts))
 			return row;
-		from = (r != NULL ? r->last : row->job) + 1;
+		from = (r != nullptr ? r->last : row->job) + 1;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* Whether a due job has its data, whose size is added to `*bytes`. If they are
@@ -282,8 +282,8 @@ claim_row(struct draft *d, const struct bid *b, const struct job_row *row)
 	struct job_range *const r =
 		queue_head_find(&d->plan.head, row->job - 1);
 
-	if (r != NULL && r->worker == b->lease->index && b->lease->batch == 1 &&
-	    r->counts.failed == row->counts.failed)
+	if (r != nullptr && r->worker == b->lease->index &&
+	    b->lease->batch == 1 && r->counts.failed == row->counts.failed)
 		r->last = row->job;
 	else
 		claim(d, b,
@@ -303,7 +303,7 @@ claim_due(struct draft *d, const struct bid *b, const struct job_row *row,
 
 	if (most > QUEUE_CLAIM_DUE_JOBS)
 		most = QUEUE_CLAIM_DUE_JOBS;
-	for (; row != NULL && count < most && !draft_is_spent(d);
+	for (; row != nullptr && count < most && !draft_is_spent(d);
 	     row = find_due(d, b, row->job + 1)) {
 		if (!check_data(d, row, &bytes))
 			continue;
@@ -319,7 +319,7 @@ claim_due(struct draft *d, const struct bid *b, const struct job_row *row,
 	if (count == 0)
 		return false;
 	row = find_due(d, b, last + 1);
-	d->plan.head.due_from = row != NULL ? row->job : 0;
+	d->plan.head.due_from = row != nullptr ? row->job : 0;
 	d->plan.head.prefers_due = false;
 	return true;
 }
@@ -339,10 +339,10 @@ choose(struct draft *d, const struct bid *b, uint64_t most)
 	if (found == SEARCH_FOUND && d->view->is_full)
 		found = SEARCH_NONE;
 	due = find_due(d, b, h->due_from);
-	if (due == NULL && h->due_from != 0)
+	if (due == nullptr && h->due_from != 0)
 		due = find_due(d, b, 0);
-	if (due != NULL && (found != SEARCH_FOUND || h->prefers_due ||
-			    due->counts.failed == 0))
+	if (due != nullptr && (found != SEARCH_FOUND || h->prefers_due ||
+			       due->counts.failed == 0))
 		return claim_due(d, b, due, most) ? SEARCH_FOUND : SEARCH_LATER;
 	if (found == SEARCH_FOUND)
 		claim_new(d, b, most);
@@ -379,8 +379,8 @@ wants_jobs(const struct draft *d, const struct queue_take *take)
 {
 	const struct draft_worker *const w = draft_worker(d, take->lease);
 
-	return take->most > 0 && !take->leaves && w != NULL && !w->has_left &&
-	       w->range_count == 0;
+	return take->most > 0 && !take->leaves && w != nullptr &&
+	       !w->has_left && w->range_count == 0;
 }
 
 static size_t
@@ -464,7 +464,7 @@ has_work(struct draft *d)
 	}
 	return find_new(d) != SEARCH_NONE ||
 	       job_rows_next_due(d->view->rows, 0, d->in->now_ms,
-				 &d->plan.wake_ms) != NULL;
+				 &d->plan.wake_ms) != nullptr;
 }
 
 static void

@@ -32,7 +32,7 @@ struct draft {
 
 /* ---- queue_step_draft.c ---- */
 
-/* NULL: the lease is gone. */
+/* Null: the lease is gone. */
 struct draft_worker *draft_worker(const struct draft *d, rk_index lease);
 
 /* Whether the batch is large enough, so that no further work should begin. */

@@ -46,7 +46,7 @@ queue_view_has_left_head(const struct queue_view *v, const struct job_row *row)
 bool
 queue_view_is_held_back(const struct job_row *row)
 {
-	return row != NULL &&
+	return row != nullptr &&
 	       (row->kind == ROW_WAITING || row->state == RECORD_FAILED ||
 		row->state == RECORD_CANCELLED);
 }
@@ -94,21 +94,22 @@ queue_view_state(const struct queue_view *v, rk_index job)
 {
 	const struct job_row *const row = job_rows_find(v->rows, job);
 	const struct job_range *r = queue_head_find(v->head, job);
-	struct job_entry e = {.is_erased = false};
+	struct job_entry e = {};
 	enum job_search found = SEARCH_NONE;
 
 	if (job >= v->log.first && job <= v->log.last)
 		found = v->log.find(v->log.user, job, job, &e);
-	if (found == SEARCH_LATER || (row != NULL && row->kind == ROW_UNREAD))
+	if (found == SEARCH_LATER ||
+	    (row != nullptr && row->kind == ROW_UNREAD))
 		return JOB_STATE_UNREAD;
-	if (row != NULL && queue_view_has_left_head(v, row))
-		r = NULL;
-	if (r != NULL &&
+	if (row != nullptr && queue_view_has_left_head(v, row))
+		r = nullptr;
+	if (r != nullptr &&
 	    (found == SEARCH_FOUND || r->is_due || r->first == job))
 		return state_of_range(r, e.is_erased);
 	if (found == SEARCH_FOUND && queue_view_is_ahead(v, job, row))
 		return state_of_entry(v->head, &e);
-	if (row != NULL && row->kind != ROW_OTHER)
+	if (row != nullptr && row->kind != ROW_OTHER)
 		return state_of_row(v, row, e.is_erased);
 	return found == SEARCH_FOUND ? state_of_entry(v->head, &e)
 				     : JOB_STATE_ABSENT;
@@ -117,7 +118,7 @@ queue_view_state(const struct queue_view *v, rk_index job)
 /* ---- all jobs ---- */
 
 /* The first job of [from, to) that a fallen leader has set aside, and whose
- * data are under no key yet; or NULL. */
+ * data are under no key yet; or null. */
 static const struct job_row *
 find_half_failed(const struct queue_view *v, rk_index from, rk_index to)
 {
@@ -125,14 +126,14 @@ find_half_failed(const struct queue_view *v, rk_index from, rk_index to)
 
 	while (v->rows->newest_record > v->head_index &&
 	       (row = job_rows_next(v->rows, from, 1U << ROW_CANCELLED)) !=
-		       NULL &&
+		       nullptr &&
 	       row->job < to) {
 		if (row->state == RECORD_FAILED && row->copy == 0 &&
 		    queue_view_has_left_head(v, row))
 			return row;
 		from = row->job + 1;
 	}
-	return NULL;
+	return nullptr;
 }
 
 static const struct job_row *
@@ -140,15 +141,15 @@ find_waiting(const struct queue_view *v, rk_index from, rk_index to)
 {
 	const struct job_row *row;
 
-	while ((row = job_rows_next_uncopied(v->rows, from, to)) != NULL) {
+	while ((row = job_rows_next_uncopied(v->rows, from, to)) != nullptr) {
 		const struct job_range *const r =
 			queue_head_find(v->head, row->job);
 
-		if (r == NULL || !r->is_cancelled)
+		if (r == nullptr || !r->is_cancelled)
 			return row;
 		from = row->job + 1;
 	}
-	return NULL;
+	return nullptr;
 }
 
 const struct job_row *
@@ -156,9 +157,9 @@ queue_view_uncopied(const struct queue_view *v, rk_index from, rk_index to)
 {
 	const struct job_row *const failed = find_half_failed(v, from, to);
 	const struct job_row *const waiting =
-		find_waiting(v, from, failed != NULL ? failed->job : to);
+		find_waiting(v, from, failed != nullptr ? failed->job : to);
 
-	return waiting != NULL ? waiting : failed;
+	return waiting != nullptr ? waiting : failed;
 }
 
 const struct job_row *
@@ -166,8 +167,8 @@ queue_view_lost_row(const struct queue_view *v, rk_index from)
 {
 	const struct job_row *row;
 
-	while ((row = queue_view_uncopied(v, from, v->log.first)) != NULL &&
-	       (queue_head_find(v->head, row->job) != NULL ||
+	while ((row = queue_view_uncopied(v, from, v->log.first)) != nullptr &&
+	       (queue_head_find(v->head, row->job) != nullptr ||
 		row->state == RECORD_UNREADABLE))
 		from = row->job + 1;
 	return row;
@@ -183,7 +184,7 @@ queue_view_is_lost(const struct queue_view *v)
 		if (h->ranges[i].worker == 0)
 			return true;
 	}
-	return h->next < v->log.first || queue_view_lost_row(v, 0) != NULL;
+	return h->next < v->log.first || queue_view_lost_row(v, 0) != nullptr;
 }
 
 enum job_search
@@ -230,7 +231,7 @@ queue_view_lease(const struct queue_view *v, rk_index index)
 	return v->lease_count > 0
 		       ? bsearch(&index, v->leases, v->lease_count,
 				 sizeof *v->leases, compare_with_lease)
-		       : NULL;
+		       : nullptr;
 }
 
 bool

@@ -89,27 +89,27 @@ bool queue_view_has_left_head(const struct queue_view *v,
 			      const struct job_row *row);
 
 /* Whether a job from `next` on is not to run as a new one, as it has this row,
- * which may be NULL. A failed key alone does not hold it back: that is from an
+ * which may be null. A failed key alone does not hold it back: that is from an
  * earlier group of the same name. */
 bool queue_view_is_held_back(const struct job_row *row);
 
 /* Whether the group has yet to come to this entry, and will run it if it is a
- * job. `row` is the entry's, or NULL. */
+ * job. `row` is the entry's, or null. */
 bool queue_view_is_ahead(const struct queue_view *v, rk_index job,
 			 const struct job_row *row);
 
-/* The worker with this lease; or NULL. */
+/* The worker with this lease; or null. */
 const struct queue_lease *queue_view_lease(const struct queue_view *v,
 					   rk_index index);
 
 /* The first waiting job of [from, to) that needs its entry, as it has no copy
- * and is not being cancelled; or NULL. So does a failed job whose failed key
+ * and is not being cancelled; or null. So does a failed job whose failed key
  * the next step has yet to write. */
 const struct job_row *queue_view_uncopied(const struct queue_view *v,
 					  rk_index from, rk_index to);
 
 /* The first waiting job from `from` on that nobody has claimed, and whose data
- * were forgotten; or NULL. A job whose record is erased is not lost, but to be
+ * were forgotten; or null. A job whose record is erased is not lost, but to be
  * cancelled. */
 const struct job_row *queue_view_lost_row(const struct queue_view *v,
 					  rk_index from);

@@ -38,7 +38,7 @@ parse_hex(struct slice text, uint64_t *n)
 		const char *const digit =
 			memchr(digits, text.data[i], sizeof digits - 1);
 
-		if (digit == NULL)
+		if (digit == nullptr)
 			return false;
 		*n = *n << 4 | (uint64_t)(digit - digits);
 	}
@@ -71,9 +71,9 @@ words_cut(struct slice *text, char separator)
 {
 	const struct slice all = *text;
 	const uint8_t *const at =
-		all.len > 0 ? memchr(all.data, separator, all.len) : NULL;
+		all.len > 0 ? memchr(all.data, separator, all.len) : nullptr;
 
-	if (at == NULL) {
+	if (at == nullptr) {
 		text->len = 0;
 		return all;
 	}

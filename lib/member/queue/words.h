@@ -19,10 +19,7 @@ struct word {
 	size_t size; /* Of `*value`. */
 };
 
-#define WORD(name, kind, value)                                                \
-	{                                                                      \
-		name, kind, &(value), sizeof(value)                            \
-	}
+#define WORD(name, kind, value) {name, kind, &(value), sizeof(value)}
 
 /* Remove the text up to the first `separator` from `text`, and return it. The
  * separator is dropped. Without one, this returns all. */

@@ -60,8 +60,8 @@ static enum rk_code
 read_data(struct node *n, struct work_record *r, size_t most, bool is_binary,
 	  struct rk_error *err)
 {
-	struct line_cursor cursor = {.at = 0};
-	struct bytes data = {0};
+	struct line_cursor cursor = {};
+	struct bytes data = {};
 	const uint8_t *ignored;
 	struct line line;
 	enum rk_code rc;
@@ -128,7 +128,7 @@ read_selection(struct queue *q)
 					  q->selection_record.text);
 	q->counted_selection = q->selection_record.entry.index;
 	q->counted_position = UINT64_MAX;
-	q->rest = (struct backlog){.count = 0};
+	q->rest = (struct backlog){};
 	q->rest_from = 0;
 }
 
@@ -158,7 +158,7 @@ count_claimed(struct node *n, struct queue *q, struct rk_error *err)
 	if (q->claimed == 0)
 		q->claimed_ms = p->backlog.oldest_ms;
 	q->claimed += p->backlog.count;
-	p->backlog = (struct backlog){.count = 0};
+	p->backlog = (struct backlog){};
 	p->range++;
 	return RK_OK;
 }
@@ -187,7 +187,7 @@ count_rest(struct node *n, struct queue *q, bool *is_done, struct rk_error *err)
 		return err->code;
 	if (*is_done && q->rest.count > 0 && sums->held_back_count > 0 &&
 	    bsearch(&q->rest.oldest, sums->held_back, sums->held_back_count,
-		    sizeof *sums->held_back, compare_indexes) != NULL) {
+		    sizeof *sums->held_back, compare_indexes) != nullptr) {
 		q->rest_from = q->rest.oldest + 1;
 		*is_done = false;
 	}
@@ -205,7 +205,7 @@ drop_uncounted(const struct node *n, struct queue *q)
 		const rk_index job = sums->held_back[i];
 
 		if (job >= q->rest.from && job < q->rest.to &&
-		    erased_find(&n->erasures.done, job) == NULL)
+		    erased_find(&n->erasures.done, job) == nullptr)
 			sums->held_back[count++] = job;
 	}
 	sums->held_back_count = count;
@@ -265,7 +265,7 @@ begin(struct node *n)
 	list_close(&w->listing);
 	w->listing.stage = LISTING_FOLDER;
 	w->copied = w->folder = w->record = w->queue = 0;
-	w->progress = (struct queue_progress){.job = 0};
+	w->progress = (struct queue_progress){};
 	w->begun++;
 	w->begun_ms = n->now_ms;
 }
@@ -296,14 +296,14 @@ copy_queues(struct node *n, size_t cost, struct rk_error *err)
 		if (job_table_version(n) == 0)
 			return error_set(err, RK_REJECTED, "jobs are unread");
 		g = job_table_find(n, q->name);
-		if (g != NULL &&
+		if (g != nullptr &&
 		    job_table_read(n, g, budget_portion(&n->budget), err))
 			return err->code;
-		if (g != NULL &&
+		if (g != nullptr &&
 		    (g->rows.counts[ROW_UNREAD] > 0 || is_converting(g)))
 			return error_set(err, RK_REJECTED, "jobs are unread");
 		w->copied +=
-			queue_copy(q, g != NULL ? g : &removed, key_table(n),
+			queue_copy(q, g != nullptr ? g : &removed, key_table(n),
 				   clocks_cluster_ms(n), &cost);
 	}
 	return RK_OK;
@@ -353,7 +353,7 @@ step(struct node *n, struct rk_error *err)
 		rc = count_queue(n, &s->queues[w->queue], &is_done, err);
 		if (!rc && is_done) {
 			w->queue++;
-			w->progress = (struct queue_progress){.job = 0};
+			w->progress = (struct queue_progress){};
 		}
 		return rc;
 	}
@@ -384,7 +384,7 @@ surveys_deadline_ms(const struct node *n)
 	const struct keys *keys = key_table(n);
 	const struct work *w = n->work;
 
-	if (keys == NULL || n->apply.is_paused)
+	if (keys == nullptr || n->apply.is_paused)
 		return 0;
 	if (w->wanted > w->done || w->begun > w->done)
 		return w->retry_ms > n->now_ms ? w->retry_ms : n->now_ms;

@@ -118,7 +118,7 @@ are_all_failing(const struct queue *q)
 bool
 facts_job_is_running(const struct queue_job *job, uint64_t now_ms)
 {
-	return job->worker != NULL && job->since_ms != 0 &&
+	return job->worker != nullptr && job->since_ms != 0 &&
 	       (job->counts.failed == 0 || job->since_ms <= now_ms ||
 		age_is_future(job->since_ms, now_ms));
 }
@@ -126,7 +126,7 @@ facts_job_is_running(const struct queue_job *job, uint64_t now_ms)
 bool
 facts_job_is_stuck(const struct queue_job *job)
 {
-	return job->worker != NULL && job->is_kept &&
+	return job->worker != nullptr && job->is_kept &&
 	       job->counts.failed >= JUDGE_TRIES;
 }
 
@@ -154,7 +154,7 @@ keep_better(const struct queue_job **kept, const struct queue_job *job)
 {
 	const bool has_message = job->last.message.len > 0;
 
-	if (*kept == NULL ||
+	if (*kept == nullptr ||
 	    (has_message != ((*kept)->last.message.len > 0)
 		     ? has_message
 		     : job->record.entry.index > (*kept)->record.entry.index))
@@ -171,7 +171,8 @@ add_job(struct queue_case *c, const struct queue_job *job, uint64_t now_ms)
 
 	if (facts_job_is_stuck(job) && f->stuck++ == 0)
 		c->stuck = job;
-	if (is_long && (c->longest == NULL || job->since_ms < f->running_ms)) {
+	if (is_long &&
+	    (c->longest == nullptr || job->since_ms < f->running_ms)) {
 		f->running_ms = job->since_ms;
 		c->longest = job;
 	}
@@ -186,7 +187,7 @@ add_job(struct queue_case *c, const struct queue_job *job, uint64_t now_ms)
 static bool
 read_ms(const struct work_record *r, uint64_t *ms)
 {
-	return r->text != NULL &&
+	return r->text != nullptr &&
 	       bytes_parse_u64(r->text, strlen(r->text), LIMIT_NUMBER, ms);
 }
 

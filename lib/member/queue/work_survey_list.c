@@ -20,7 +20,7 @@ work_record_clear(struct work_record *r)
 {
 	mem_free(r->name);
 	mem_free(r->text);
-	*r = (struct work_record){.name = NULL};
+	*r = (struct work_record){};
 }
 
 static void
@@ -29,7 +29,7 @@ folder_close(struct folder *s)
 	while (s->count > 0)
 		work_record_clear(&s->records[--s->count]);
 	mem_free(s->records);
-	*s = (struct folder){.count = 0};
+	*s = (struct folder){};
 }
 
 static int
@@ -112,7 +112,7 @@ folder_reuse(struct folder *s, struct folder *old)
 		r->time_ms = was->time_ms;
 		r->run = was->run;
 		r->text = was->text;
-		was->text = NULL;
+		was->text = nullptr;
 	}
 }
 
@@ -210,7 +210,7 @@ replace_folder(struct listing *l, struct survey *s)
 	l->cost += SURVEY_NAME_COST * l->folder.count + old->count;
 	folder_close(old);
 	*old = l->folder;
-	l->folder = (struct folder){.count = 0};
+	l->folder = (struct folder){};
 	l->stage = LISTING_FOLDER;
 }
 
@@ -242,7 +242,7 @@ check_job(struct listing *l, struct survey *s, const struct keys *keys)
 		l->cost += SURVEY_NAME_COST;
 		return;
 	}
-	l->folder = (struct folder){.count = 0};
+	l->folder = (struct folder){};
 	begin_walk(l, LISTING_SELECTIONS);
 }
 

@@ -28,7 +28,7 @@ struct work_record {
 	struct key_entry entry;
 	bool is_read;
 	uint64_t time_ms;
-	char *text; /* The beginning of the data; NULL: they are not text. */
+	char *text; /* The beginning of the data; null: they are not text. */
 	/* Of a job: what decides its rank. A report has no time to parse all
 	 * records. */
 	struct job_facts run;
@@ -37,7 +37,8 @@ struct work_record {
 static inline struct rk_data
 work_record_data(const struct work_record *r)
 {
-	return (struct rk_data){r->text, r->text != NULL ? strlen(r->text) : 0};
+	return (struct rk_data){r->text,
+				r->text != nullptr ? strlen(r->text) : 0};
 }
 
 void work_record_clear(struct work_record *r);
@@ -54,7 +55,7 @@ struct folder {
 struct queue_job {
 	rk_index index;
 	struct job_counts counts;
-	const struct queue_lease *worker; /* That has the job; or NULL. */
+	const struct queue_lease *worker; /* That has the job; or null. */
 	uint64_t since_ms; /* When that worker has begun it, or will. */
 	bool is_kept;      /* The worker keeps it from one try to the next. */
 	struct work_record record;
@@ -169,7 +170,7 @@ void survey_drop_removed(struct survey *s);
 /* Complete a job whose record was read. */
 void queue_parse_job(const struct queue *q, struct queue_job *job);
 
-/* The worker with this lease; or NULL. */
+/* The worker with this lease; or null. */
 const struct queue_lease *queue_worker(const struct queue *q, rk_index lease);
 
 /* ---- work_survey_facts.c ---- */
@@ -206,7 +207,7 @@ bool facts_job_describe(const struct queue_job *job,
 struct queue_case {
 	struct queue_facts facts;
 	struct findings findings;
-	/* Unfinished jobs; NULL: there is no such job. */
+	/* Unfinished jobs; null: there is no such job. */
 	const struct queue_job *stuck, *longest;
 	/* The newest whose command could not be started; and the newest other
 	 * one that has failed or was interrupted, if possible with a message.

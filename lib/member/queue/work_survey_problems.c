@@ -46,7 +46,7 @@ end(struct problem_text *t, struct bytes *out)
 	const struct finding *const f = t->finding;
 
 	bytes_append_char(&t->text, '\0');
-	json_put_open(out, NULL, '{');
+	json_put_open(out, nullptr, '{');
 	json_put_word(out, "kind", judge_name(f->kind));
 	survey_put_time(out, "since",
 			f->since_ms != 0 ? f->since_ms : SURVEY_UNKNOWN);
@@ -71,22 +71,22 @@ say_age(struct problem_text *t, uint64_t since_ms)
 			  age_format(age_ms(since_ms, t->now_ms), text));
 }
 
-/* Add a command: `program`, and then `argument` as one word unless it is NULL.
+/* Add a command: `program`, and then `argument` as one word unless it is null.
  */
 static void
 advise(struct problem_text *t, const char *purpose, const char *program,
        const char *argument)
 {
-	struct bytes command = {.data = NULL};
+	struct bytes command = {};
 	char word[WORD_BYTES];
 
 	bytes_append_text(&command, program);
-	if (argument != NULL)
+	if (argument != nullptr)
 		bytes_printf(&command, " %s",
 			     rk_shell_word(argument, word, sizeof word));
 	bytes_append_char(&command, '\0');
 	bytes_append(&t->remark, purpose, strlen(purpose) + 1);
-	json_put_open(&t->advice, NULL, '{');
+	json_put_open(&t->advice, nullptr, '{');
 	survey_put_text(&t->advice, "purpose", (const char *)t->remark.data);
 	survey_put_text(&t->advice, "command", (const char *)command.data);
 	bytes_append_char(&t->advice, '}');
@@ -198,7 +198,7 @@ advise_on_job(struct problem_text *t, const struct job_facts *j,
 		advise(t,
 		       "if it needs that long, give it a longer --grace; to "
 		       "find it on its host",
-		       "pgrep -a raft-once", NULL);
+		       "pgrep -a raft-once", nullptr);
 		return;
 	}
 	snprintf(key, sizeof key, KEY_JOBS "%s", t->name);
@@ -294,7 +294,7 @@ say_long_run(struct problem_text *t, const struct queue_job *job)
 	bytes_printf(&t->text, " on %s", host_of(job->worker));
 }
 
-/* The job that explains why jobs wait; or NULL. While other jobs succeed, a
+/* The job that explains why jobs wait; or null. While other jobs succeed, a
  * failure explains a backlog only if the oldest job waits for another try. */
 static const struct queue_job *
 find_cause(const struct problem_text *t, const struct queue *q,
@@ -302,13 +302,13 @@ find_cause(const struct problem_text *t, const struct queue *q,
 {
 	const struct queue_facts *const f = &c->facts;
 
-	if (c->unstarted != NULL)
+	if (c->unstarted != nullptr)
 		return c->unstarted;
 	if (t->finding->kind != FINDING_BACKLOG || !f->has_workers ||
 	    f->are_all_failing || f->oldest_ms == q->sums.waiting_ms ||
 	    f->oldest_ms == q->oldest_copy.time_ms)
 		return c->setback;
-	return NULL;
+	return nullptr;
 }
 
 static void
@@ -327,7 +327,7 @@ describe_waiting(struct problem_text *t, const struct queue *q,
 		bytes_append_text(&t->text, ", and it is paused");
 		return;
 	}
-	if (!f->has_workers && c->unstarted == NULL)
+	if (!f->has_workers && c->unstarted == nullptr)
 		bytes_append_text(&t->text, is_backlog
 						    ? ", and it has no worker"
 						    : " without a worker");
@@ -339,13 +339,13 @@ describe_waiting(struct problem_text *t, const struct queue *q,
 			     "jobs of all queues have reached the limit of %u "
 			     "keys",
 			     LIMIT_JOB_KEYS);
-	} else if (cause != NULL) {
+	} else if (cause != nullptr) {
 		bytes_append_text(&t->text, "; ");
 		say_setback(t, cause);
 	} else if (is_backlog && f->has_workers) {
 		bytes_printf(&t->text, "; %zu worker%s too few", q->lease_count,
 			     q->lease_count == 1 ? " is" : "s are");
-	} else if (c->longest != NULL) {
+	} else if (c->longest != nullptr) {
 		bytes_append_text(&t->text, "; ");
 		say_long_run(t, c->longest);
 	}
@@ -358,7 +358,7 @@ describe_failing(struct problem_text *t, const struct queue_case *c)
 	bytes_printf(&t->text,
 		     "%" PRIu64 " jobs have kept failing for over an hour",
 		     c->facts.long_retried);
-	if (c->setback != NULL) {
+	if (c->setback != nullptr) {
 		bytes_append_text(&t->text, "; ");
 		say_setback(t, c->setback);
 	}
@@ -448,19 +448,19 @@ advise_on_queue(struct problem_text *t, const struct queue_facts *f)
 		advise(t,
 		       "drop failed jobs with raft-each --drop, or run them "
 		       "again; to find them",
-		       "raft-status --work", NULL);
+		       "raft-status --work", nullptr);
 		return;
 	}
 	if (kind == FINDING_LOST)
 		advise(t, "see \"Forgotten jobs\" in the manual",
-		       "man raft-each", NULL);
+		       "man raft-each", nullptr);
 	else if (kind == FINDING_OUTAGE)
 		advise(t, "to list them", "raft-each --waiting -g", t->name);
 	else if (kind == FINDING_BACKLOG && f->is_paused)
 		advise(t, "to go on", "raft-each --resume -g", t->name);
 	else if (f->has_workers)
 		advise(t, "to see what its workers do", "raft-status --work -v",
-		       NULL);
+		       nullptr);
 	if (t->finding->limit_ms != 0)
 		advise_on_limit(t, f);
 	if (!f->has_workers)

@@ -38,9 +38,9 @@ forget_copy(struct queue *q)
 	mem_free(q->leases);
 	mem_free(q->lease_order);
 	mem_free(q->sums.held_back);
-	q->failure = (struct queue_job){.index = 0};
-	q->leases = NULL;
-	q->lease_order = NULL;
+	q->failure = (struct queue_job){};
+	q->leases = nullptr;
+	q->lease_order = nullptr;
 	q->sums = (struct row_sums){.waiting_ms = SURVEY_UNKNOWN,
 				    .ready_ms = SURVEY_UNKNOWN};
 }
@@ -65,7 +65,7 @@ survey_close_queues(struct survey *s)
 	while (s->queue_count > 0)
 		queue_close(&s->queues[--s->queue_count]);
 	mem_free(s->queues);
-	s->queues = NULL;
+	s->queues = nullptr;
 }
 
 void
@@ -84,7 +84,7 @@ survey_renew_queues(struct survey *s)
 		if (old < s->queue_count &&
 		    strcmp(s->queues[old].name, name) == 0) {
 			*q = s->queues[old];
-			s->queues[old++] = (struct queue){.name = NULL};
+			s->queues[old++] = (struct queue){};
 		} else {
 			q->name = mem_strdup(name);
 			q->counted_selection = UINT64_MAX;
@@ -125,7 +125,7 @@ find_key(const struct copying *c, struct work_record *r, struct slice key,
 
 	if (key.len == 0 || !keys_find(c->keys, key, &entry) ||
 	    entry.index <= after)
-		entry = (struct key_entry){.index = 0};
+		entry = (struct key_entry){};
 	if (entry.index != r->entry.index)
 		work_record_clear(r);
 	r->entry = entry;
@@ -205,18 +205,18 @@ name_jobs_of_head(const struct copying *c)
 		const struct job_range *const r = &q->head.ranges[i];
 		const struct queue_lease *const l = queue_worker(q, r->worker);
 		const struct queue_job wanted = {.index = r->first};
-		struct queue_job *job = NULL;
+		struct queue_job *job = nullptr;
 
-		if (l != NULL ? is_busy[l - q->leases]
-			      : ++unclaimed > SURVEY_WAITING_ROWS)
+		if (l != nullptr ? is_busy[l - q->leases]
+				 : ++unclaimed > SURVEY_WAITING_ROWS)
 			continue;
 		if (sorted > 0)
 			job = bsearch(&wanted, q->jobs, sorted, sizeof wanted,
 				      compare_jobs);
-		if (job == NULL)
+		if (job == nullptr)
 			job = add_job(c, r->first);
 		job->counts = r->counts;
-		if (l == NULL)
+		if (l == nullptr)
 			continue;
 		is_busy[l - q->leases] = true;
 		job->worker = l;
@@ -284,7 +284,7 @@ add_retried(const struct copying *c, const struct job_row *row)
 		s->most_tries = row->counts.failed;
 }
 
-/* `r` is the range that has the job; or NULL. */
+/* `r` is the range that has the job; or null. */
 static void
 add_waiting(const struct copying *c, const struct job_row *row,
 	    const struct job_range *r)
@@ -292,7 +292,7 @@ add_waiting(const struct copying *c, const struct job_row *row,
 	struct row_sums *const s = &c->queue->sums;
 	const bool goes_by_copy = row->first_ms == 0 && row->copy != 0;
 
-	s->also_in_head += r != NULL && !r->is_due;
+	s->also_in_head += r != nullptr && !r->is_due;
 	if (!goes_by_copy) {
 		lower(&s->waiting_ms,
 		      row->first_ms != 0 ? row->first_ms : row->due_ms);
@@ -301,7 +301,7 @@ add_waiting(const struct copying *c, const struct job_row *row,
 	}
 	if (goes_by_copy && row->counts.failed == 0)
 		s->is_copy_ready = true;
-	else if (r != NULL && r->is_due)
+	else if (r != nullptr && r->is_due)
 		lower(&s->ready_ms, r->since_ms);
 	else if (row->due_ms <= c->now_ms)
 		lower(&s->ready_ms, row->due_ms);
@@ -315,7 +315,7 @@ is_to_run(const struct job_group *g, const struct job_row *row,
 {
 	return row->failed < g->selection_index &&
 	       !queue_view_is_held_back(row) &&
-	       (r != NULL || row->job >= g->head.next);
+	       (r != nullptr || row->job >= g->head.next);
 }
 
 static void
@@ -337,12 +337,12 @@ add_row(const struct copying *c, const struct job_row *row)
 	else if (row->kind == ROW_FAILED &&
 		 row->failed > s->newest_failed.failed)
 		s->newest_failed = *row;
-	if (row->kind == ROW_WAITING && row->copy == 0 && r == NULL &&
+	if (row->kind == ROW_WAITING && row->copy == 0 && r == nullptr &&
 	    s->uncopied == 0)
 		s->uncopied = row->job;
 	if (row->kind == ROW_WAITING)
 		add_waiting(c, row, r);
-	else if (row->kind != ROW_OTHER || r == NULL)
+	else if (row->kind != ROW_OTHER || r == nullptr)
 		return;
 	if (has_failed)
 		add_retried(c, row);
@@ -412,7 +412,8 @@ queue_copy(struct queue *q, const struct job_group *g, const struct keys *keys,
 
 	find_own_keys(&c);
 	*cost += GROUP_COST;
-	while ((row = job_rows_next(&g->rows, q->sums.from, ROW_ANY)) != NULL) {
+	while ((row = job_rows_next(&g->rows, q->sums.from, ROW_ANY)) !=
+	       nullptr) {
 		add_row(&c, row);
 		q->sums.from = row->job + 1;
 		*cost += ROW_COST;

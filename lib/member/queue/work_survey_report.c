@@ -46,7 +46,7 @@ survey_put_slice(struct bytes *out, const char *name, struct slice text)
 {
 	const uint8_t *const p = text.data;
 	const size_t len = text.len;
-	struct bytes valid = {0};
+	struct bytes valid = {};
 	size_t at, size;
 
 	for (at = 0; at < len; at += size != 0 ? size : 1) {
@@ -118,7 +118,7 @@ run_of(const struct work_record *r)
 	struct run_record run;
 
 	run_record_parse(&run, r->entry.index, r->time_ms, work_record_data(r));
-	return run.state != RUN_NONE ? run : (struct run_record){.index = 0};
+	return run.state != RUN_NONE ? run : (struct run_record){};
 }
 
 /* ---- rows ---- */
@@ -224,7 +224,7 @@ put_workers(struct bytes *out, const struct queue *q)
 		const struct queue_lease *const l =
 			&q->leases[q->lease_order[i]];
 
-		json_put_open(out, NULL, '{');
+		json_put_open(out, nullptr, '{');
 		put_worker(out, l);
 		json_put_bool(out, "failing", facts_is_failing(q, l));
 		bytes_append_char(out, '}');
@@ -240,9 +240,9 @@ put_claims(struct bytes *out, const struct queue *q)
 		const struct job_range *const r = &q->head.ranges[i];
 		const struct queue_lease *const l = queue_worker(q, r->worker);
 
-		if (l == NULL)
+		if (l == nullptr)
 			continue;
-		json_put_open(out, NULL, '{');
+		json_put_open(out, nullptr, '{');
 		json_put_u64(out, "index", r->first);
 		json_put_u64(out, "last", r->last);
 		put_worker(out, l);
@@ -260,7 +260,7 @@ put_running(const struct report *p, const struct queue *q)
 
 		if (!facts_job_is_running(job, p->now_ms))
 			continue;
-		json_put_open(p->out, NULL, '{');
+		json_put_open(p->out, nullptr, '{');
 		json_put_u64(p->out, "index", job->index);
 		put_worker(p->out, job->worker);
 		survey_put_time(p->out, "since", job->since_ms);
@@ -283,7 +283,7 @@ put_failure(const struct report *p, const struct queue_job *job)
 	char end[FAILURE_TEXT_BYTES];
 
 	json_put_u64(p->out, "index", job->index);
-	if (job->worker != NULL) {
+	if (job->worker != nullptr) {
 		put_worker(p->out, job->worker);
 	} else {
 		put_last_host(p->out, job);
@@ -308,9 +308,9 @@ put_retrying(const struct report *p, const struct queue *q)
 		const struct queue_job *const job = &q->jobs[i];
 
 		if (job->counts.failed == 0 ||
-		    (job->worker == NULL && ++waiting > SURVEY_WAITING_ROWS))
+		    (job->worker == nullptr && ++waiting > SURVEY_WAITING_ROWS))
 			continue;
-		json_put_open(p->out, NULL, '{');
+		json_put_open(p->out, nullptr, '{');
 		put_failure(p, job);
 		json_put_bool(p->out, "stuck", facts_job_is_stuck(job));
 		bytes_append_char(p->out, '}');
@@ -333,7 +333,7 @@ put_last_failed(const struct report *p, const struct queue *q)
 static void
 put_unstarted(const struct report *p, const struct queue_case *c)
 {
-	if (c->unstarted == NULL) {
+	if (c->unstarted == nullptr) {
 		json_put_null(p->out, "unstarted");
 		return;
 	}
@@ -374,7 +374,8 @@ put_queue(const struct report *p, size_t i)
 	if (q->has_selection &&
 	    selection_text_parse(work_record_data(&q->selection_record),
 				 &pattern))
-		put_name(out, "key", pattern.data != NULL ? pattern.data : "");
+		put_name(out, "key",
+			 pattern.data != nullptr ? pattern.data : "");
 	else
 		json_put_null(out, "key");
 	survey_put_number(out, "position",
@@ -429,7 +430,7 @@ put_list(struct report *p, const char *name, size_t count,
 	 enum rank (*rank)(const struct report *p, size_t i),
 	 void (*put)(const struct report *p, size_t i))
 {
-	size_t kept[RANKS] = {0}, room = LIMIT_WORK_ROWS, i;
+	size_t kept[RANKS] = {}, room = LIMIT_WORK_ROWS, i;
 	bool is_cut = count > room;
 	enum rank r;
 
@@ -448,7 +449,7 @@ put_list(struct report *p, const char *name, size_t count,
 				continue;
 			kept[r]--;
 		}
-		json_put_open(p->out, NULL, '{');
+		json_put_open(p->out, nullptr, '{');
 		put(p, i);
 		bytes_append_char(p->out, '}');
 	}

@@ -39,7 +39,7 @@ on_data(void *user, struct outbound_call *call, struct slice piece)
 	struct download *d = user;
 
 	(void)call;
-	if (d->head != NULL) {
+	if (d->head != nullptr) {
 		d->has_head = witness_snapshot_collect(d->head, piece);
 		return !d->has_head;
 	}
@@ -75,7 +75,7 @@ is_stop_pending(const struct node *n)
 {
 	sigset_t waiting;
 
-	if (n->ending.must_stop != NULL)
+	if (n->ending.must_stop != nullptr)
 		return atomic_load(n->ending.must_stop);
 	return sigpending(&waiting) == 0 &&
 	       (sigismember(&waiting, SIGTERM) == 1 ||
@@ -106,7 +106,7 @@ ask(struct node *n, struct download *d, const char *method, const char *url,
 		.stall_ms = STALL_MS,
 		.user = d,
 		.done = on_done,
-		.data = d->fd >= 0 || d->head != NULL ? on_data : NULL,
+		.data = d->fd >= 0 || d->head != nullptr ? on_data : nullptr,
 	};
 
 	d->is_done = false;
@@ -121,8 +121,8 @@ compare_entries(const struct log_salvage *own, const struct archive *theirs,
 		rk_index from, struct rk_error *err)
 {
 	const rk_index commit = log_salvage_state(own).commit;
-	struct archive_cursor c = {0};
-	struct line line = {0};
+	struct archive_cursor c = {};
+	struct line line = {};
 	struct slice text;
 	enum rk_code rc = archive_seek(theirs, from, &c, err);
 
@@ -148,8 +148,8 @@ static enum rk_code
 check_same_log(const struct node *n, const struct saved *s, const char *path,
 	       struct rk_error *err)
 {
-	struct snapshot_header newest = {0};
-	struct log_salvage *own = NULL;
+	struct snapshot_header newest = {};
+	struct log_salvage *own = nullptr;
 	struct archive theirs;
 	size_t skipped;
 	enum rk_code rc =
@@ -178,7 +178,7 @@ static enum rk_code
 note_erased(const struct node *n, const struct snapshot_header *h,
 	    struct rk_error *err)
 {
-	struct erased_list list = {.count = 0};
+	struct erased_list list = {};
 	enum rk_code rc;
 
 	if (h->erased.len == 0)
@@ -232,9 +232,9 @@ static enum rk_code
 refill_bare(struct node *n, const char *url, rk_index base,
 	    struct rk_error *err)
 {
-	struct bytes head = {0};
+	struct bytes head = {};
 	struct download d = {.fd = -1, .head = &head};
-	struct snapshot_header h = {0};
+	struct snapshot_header h = {};
 	enum rk_code rc = ask(n, &d, "GET", url, "/v1/snapshots/latest");
 
 	*err = d.err;
@@ -246,7 +246,7 @@ refill_bare(struct node *n, const char *url, rk_index base,
 	if (!rc)
 		rc = note_erased(n, &h, err);
 	if (!rc)
-		rc = snapshot_take(n->dir, NULL, &h, err);
+		rc = snapshot_take(n->dir, nullptr, &h, err);
 	snapshot_header_close(&h);
 	bytes_close(&head);
 	return rc ? error_wrap(err, "%s", node_show_url(n, url).text) : RK_OK;

@@ -15,11 +15,11 @@
  * cluster that covers the entries up to `base`, after which the log starts. The
  * snapshot is stored in the data directory. This call blocks. RK_ABSENT: no
  * member has one. */
-RK_CHECKED enum rk_code refill(struct node *n, rk_index base,
-			       struct rk_error *err);
+[[nodiscard]] enum rk_code refill(struct node *n, rk_index base,
+				  struct rk_error *err);
 
 /* Like refill(), but ask only the member at `url`, and only once. */
-RK_CHECKED enum rk_code refill_once(struct node *n, const char *url,
-				    rk_index base, struct rk_error *err);
+[[nodiscard]] enum rk_code refill_once(struct node *n, const char *url,
+				       rk_index base, struct rk_error *err);
 
 #endif /* MEMBER_REPAIR_REFILL_H */

@@ -40,10 +40,10 @@ struct survey {
 void
 repair_free(struct repair *r)
 {
-	if (r == NULL)
+	if (r == nullptr)
 		return;
 	repair_drop_fetched(r);
-	if (r->census != NULL)
+	if (r->census != nullptr)
 		census_free(r->census);
 	rk_cluster_status_free(r->found);
 	log_salvage_free(r->salvage);
@@ -54,7 +54,7 @@ repair_free(struct repair *r)
 struct repair_need
 repair_need(const struct repair *r)
 {
-	return r != NULL ? r->need : (struct repair_need){.index = 0};
+	return r != nullptr ? r->need : (struct repair_need){};
 }
 
 void
@@ -70,7 +70,7 @@ cut_torn_end(struct node *n, struct rk_error *err)
 {
 	struct log_options options = {.segment_bytes = n->segment_bytes,
 				      .sync = n->settings.sync};
-	struct log_recovered found = {.count = 0};
+	struct log_recovered found = {};
 	struct log_map *map;
 	struct log *log;
 
@@ -181,7 +181,7 @@ find_members(struct node *n)
 	rk_index index = log_salvage_configuration(r->salvage);
 	struct slice text = {r->snapshot.addresses.data,
 			     r->snapshot.addresses.len};
-	struct bytes lines = {0}, data = {0};
+	struct bytes lines = {}, data = {};
 	struct rk_error ignored;
 	struct line line;
 
@@ -246,8 +246,8 @@ check_is_repairable(const struct node *n, const struct log_salvaged *s,
 		return error_hint(
 			err,
 			"it knows of no other voter. If there are "
-			"others: raft-member remove %" PRIu64
-				MEMBERS_KEEP_ADVICE
+			"others: raft-member remove "
+			"%" PRIu64 MEMBERS_KEEP_ADVICE
 			", empty the directory, and " MEMBERS_JOIN_ADVICE
 			". If not, try raft-snapshot restore "
 			"with this directory, or with a backup",
@@ -307,7 +307,7 @@ repair_begin(struct node *n, struct snapshot_header *snapshot,
 		rc = finish(n, err);
 	memset(&r->snapshot, 0, sizeof r->snapshot);
 	repair_free(r);
-	n->repair = NULL;
+	n->repair = nullptr;
 	return rc;
 }
 
@@ -323,7 +323,7 @@ begin_round(struct node *n)
 					       .adds_repairing = true};
 	/* The others may have moved to what the options say. */
 	const struct addresses *lists[] = {&r->addresses, &r->given};
-	struct bytes own = {0};
+	struct bytes own = {};
 	size_t i, k;
 
 	r->census = census_new(&options);
@@ -628,7 +628,7 @@ static void
 explain(struct node *n, const struct log_salvaged *s, const struct survey *v)
 {
 	struct repair *r = n->repair;
-	struct bytes text = {0};
+	struct bytes text = {};
 	char trouble[sizeof r->trouble], advice[MEMBERS_TROUBLE_BYTES];
 
 	if (has_diverged(n)) {
@@ -660,7 +660,7 @@ explain(struct node *n, const struct log_salvaged *s, const struct survey *v)
 		append_ids(&text, &v->silent);
 	}
 	/* The damaged entries may be the only ones that name some members. */
-	if (s->missing_to != 0 && v->silent.count != 0 && n->join != NULL)
+	if (s->missing_to != 0 && v->silent.count != 0 && n->join != nullptr)
 		bytes_append_text(&text, "; or restart it, and name a member "
 					 "that is up in --join");
 	if (s->missing_to == 0 && s->ending != LOG_ENDING_LOST &&
@@ -717,7 +717,7 @@ static enum rk_code
 save_given_up(struct node *n, struct rk_error *err)
 {
 	struct repair *r = n->repair;
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	enum rk_code rc;
 
 	if (r->torn_term <= r->saved_term)
@@ -750,12 +750,12 @@ end_round(struct node *n, const struct log_salvaged *s)
 	    (!would_drop(s, owed) || replace_log(n, s, owed)) &&
 	    go_on(n, s, &v, owed))
 		return true;
-	if (r->call != NULL ||
+	if (r->call != nullptr ||
 	    ((s->missing_to != 0 || s->seen > s->whole.index) &&
 	     repair_merge_histories(n)))
 		return false;
 	rk_cluster_status_free(r->found);
-	r->found = NULL;
+	r->found = nullptr;
 	r->next_ms = n->now_ms + ROUND_MS;
 	if (should_restart(n, s))
 		return true;
@@ -773,19 +773,19 @@ repair_tick(struct node *n)
 	struct log_salvaged s;
 
 	n->now_ms = clock_now_ms();
-	if (r->census != NULL && census_is_complete(r->census)) {
+	if (r->census != nullptr && census_is_complete(r->census)) {
 		if (census_result(r->census, &r->found, &ignored))
-			r->found = NULL;
+			r->found = nullptr;
 		census_free(r->census);
-		r->census = NULL;
+		r->census = nullptr;
 		r->turn = r->copy.turn = r->compared = r->foreign.count = 0;
 		r->wants_unsure = false;
 		r->diverged = 0;
 		r->need.index = 0;
 	}
-	if (r->census != NULL || r->call != NULL)
+	if (r->census != nullptr || r->call != nullptr)
 		return false;
-	if (r->found == NULL) {
+	if (r->found == nullptr) {
 		if (n->now_ms >= r->next_ms)
 			begin_round(n);
 		return false;

@@ -65,10 +65,10 @@
  *
  * After RK_OK the log is whole, or n->repair is set and has taken `*snapshot`:
  * the others must be asked. RK_CORRUPT: a person is needed. */
-RK_CHECKED enum rk_code repair_begin(struct node *n,
-				     struct snapshot_header *snapshot,
-				     const struct configuration *initial,
-				     bool is_torn, struct rk_error *err);
+[[nodiscard]] enum rk_code repair_begin(struct node *n,
+					struct snapshot_header *snapshot,
+					const struct configuration *initial,
+					bool is_torn, struct rk_error *err);
 
 /* A snapshot that covers the entry `index`, from the member at `url`. */
 struct repair_need {
@@ -77,7 +77,7 @@ struct repair_need {
 };
 
 /* What the next start must fetch first, as others have the missing entries only
- * in a snapshot. `r` may be NULL. */
+ * in a snapshot. `r` may be null. */
 struct repair_need repair_need(const struct repair *r);
 
 /* The snapshot that repair_need() names could not be fetched, perhaps as the
@@ -85,7 +85,7 @@ struct repair_need repair_need(const struct repair *r);
  * next attempt. */
 void repair_postpone_need(struct repair *r);
 
-/* After outbound_close(). NULL is fine. */
+/* After outbound_close(). Null is fine. */
 void repair_free(struct repair *r);
 
 /* Take the next step; call this at least every REPAIR_TICK_MS. True: start the
@@ -94,7 +94,7 @@ void repair_free(struct repair *r);
 bool repair_tick(struct node *n);
 
 /* Answer any request while n->repair is set. `mistake` says what is wrong with
- * its parameters; NULL: nothing. */
+ * its parameters; null: nothing. */
 void repair_handle(struct node *n, struct inbound_request *r,
 		   const char *mistake);
 

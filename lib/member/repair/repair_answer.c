@@ -34,7 +34,7 @@ repair_write_status(const struct node *n, struct bytes *out)
 		{"applied", 0},
 		{"uptime_ms", n->now_ms - n->started_ms},
 	};
-	struct bytes text = {0};
+	struct bytes text = {};
 	struct rk_error ignored;
 	json_t *o;
 	size_t i;
@@ -68,8 +68,8 @@ wanted_entry(const struct inbound_request *r)
 	const char *text = inbound_query(r, "from");
 	rk_index from;
 
-	return text != NULL && bytes_parse_u64(text, strlen(text), LIMIT_NUMBER,
-					       &from)
+	return text != nullptr && bytes_parse_u64(text, strlen(text),
+						  LIMIT_NUMBER, &from)
 		       ? from
 		       : 0;
 }
@@ -86,7 +86,7 @@ read_wanted(struct log_salvage *s, const struct inbound_request *r,
 	if (inbound_switch(r, "holes"))
 		return log_salvage_read_across(s, from, LIMIT_NUMBER,
 					       LIMIT_PEER_LOG_BYTES, out, err);
-	if (unsure != NULL && strcmp(unsure, "next") == 0)
+	if (unsure != nullptr && strcmp(unsure, "next") == 0)
 		from = log_salvage_next(s, from);
 	if (log_salvage_read(s, from, LIMIT_PEER_LOG_BYTES, out, err))
 		return err->code;
@@ -99,9 +99,9 @@ read_wanted(struct log_salvage *s, const struct inbound_request *r,
 static void
 refuse(struct inbound_request *r, enum problem_kind kind, const char *detail)
 {
-	struct bytes body = {0};
+	struct bytes body = {};
 
-	problem_encode(&body, kind, detail, NULL, NULL);
+	problem_encode(&body, kind, detail, nullptr, nullptr);
 	inbound_reply(r, problem_status(kind), "application/problem+json",
 		      &body);
 }
@@ -112,15 +112,15 @@ repair_handle(struct node *n, struct inbound_request *r, const char *mistake)
 	struct log_salvage *salvage = n->repair->salvage;
 	const char *cluster = inbound_header(r, "Raft-Cluster");
 	const char *path = inbound_path(r);
-	struct bytes body = {0};
+	struct bytes body = {};
 	struct rk_error err;
 	uint64_t from, to;
 	rk_index commit;
 
 	inbound_add_header(r, "Raft-Cluster", n->self.cluster);
-	if (cluster != NULL && strcmp(cluster, n->self.cluster) != 0) {
+	if (cluster != nullptr && strcmp(cluster, n->self.cluster) != 0) {
 		refuse(r, PROBLEM_WRONG_CLUSTER, "this is another cluster");
-	} else if (mistake != NULL) {
+	} else if (mistake != nullptr) {
 		refuse(r, PROBLEM_BAD_REQUEST, mistake);
 	} else if (strcmp(path, "/livez") == 0) {
 		bytes_append_text(&body, "ok\n");
@@ -174,7 +174,7 @@ void
 repair_handle_log(struct node *n, struct inbound_request *r)
 {
 	rk_index from = wanted_entry(r);
-	struct bytes body = {0};
+	struct bytes body = {};
 	struct core_status s;
 	struct rk_error err;
 	enum rk_code rc;
@@ -193,7 +193,7 @@ repair_handle_log(struct node *n, struct inbound_request *r)
 	if (n->self.torn_term != 0)
 		inbound_add_number(r, "Raft-Torn-Term", n->self.torn_term);
 	if (rc && rc != RK_ABSENT && len == 0)
-		reply_problem(n, r, PROBLEM_INTERNAL, NULL, "%s", err.text);
+		reply_problem(n, r, PROBLEM_INTERNAL, nullptr, "%s", err.text);
 	else
 		reply_send(n, r, 200, "application/x-ndjson", &body);
 	bytes_close(&body);

@@ -38,9 +38,9 @@ read_number(struct outbound_call *call, const struct outbound_reply *reply,
 {
 	const char *text = reply->outcome == OUTBOUND_OK && reply->status == 200
 				   ? outbound_reply_header(call, name)
-				   : NULL;
+				   : nullptr;
 
-	return text != NULL &&
+	return text != nullptr &&
 	       bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, number);
 }
 
@@ -89,7 +89,7 @@ on_landmark(void *user, struct outbound_call *call,
 	rk_index commit;
 	bool is_foreign;
 
-	r->call = NULL;
+	r->call = nullptr;
 	/* A reply that was lost proves nothing; the next round asks again. */
 	if (reply->outcome != OUTBOUND_OK)
 		m->reachable = false;
@@ -194,7 +194,7 @@ on_lines(void *user, struct outbound_call *call,
 		r->wants_unsure = false;
 		r->turn = 0;
 	}
-	r->call = NULL;
+	r->call = nullptr;
 }
 
 static bool
@@ -240,7 +240,7 @@ repair_skip_copy(struct repair *r)
 static bool
 extend_copy(struct log_copy *c, struct slice lines, rk_index commit)
 {
-	struct line line = {0};
+	struct line line = {};
 	size_t len = 0;
 
 	while (c->last.index < c->to && len < lines.len &&
@@ -265,7 +265,7 @@ on_copy(void *user, struct outbound_call *call,
 	int status = reply->outcome == OUTBOUND_OK ? reply->status : 0;
 
 	note_torn_term(r, call, reply);
-	r->call = NULL;
+	r->call = nullptr;
 	m = &r->found->members[c->turn];
 	if (status == 200 && c->lines.len < COPY_MOST_BYTES &&
 	    extend_copy(c, reply->body, m->commit))
@@ -333,7 +333,7 @@ on_block(void *user, struct outbound_call *call,
 			(offset != 0 || h->count < LEN(h->copies));
 
 	(void)call;
-	r->call = NULL;
+	r->call = nullptr;
 	if (is_valid && offset == 0)
 		h->copies[h->count++] = mem_alloc(range_bytes(h), 1);
 	/* Blocks that stay zero need no memory. */

@@ -38,7 +38,7 @@ struct repair {
 	struct addresses addresses;
 	struct addresses given; /* By the options. */
 
-	struct census *census; /* In progress; or NULL. */
+	struct census *census; /* In progress; or null. */
 	/* The result of the census, until the round ends. */
 	struct rk_cluster_status *found;
 	size_t turn; /* The member of `found` that is asked for lines. */

@@ -12,7 +12,7 @@ reply_request_parameter(const struct inbound_request *r)
 {
 	const char *slash = strchr(inbound_path(r) + strlen("/v1/"), '/');
 
-	return slash != NULL ? slash + 1 : NULL;
+	return slash != nullptr ? slash + 1 : nullptr;
 }
 
 static const char *
@@ -46,7 +46,7 @@ reply_add_headers(struct node *n, struct inbound_request *r)
 			     "Raft-Cluster: %s\r\n",
 			     n->self.id, now.leader, now.term, now.commit,
 			     now.applied, n->self.cluster);
-		if (n->trust != NULL && trust_revoked_count(n->trust) > 0)
+		if (n->trust != nullptr && trust_revoked_count(n->trust) > 0)
 			bytes_printf(&n->reply_lines, "Raft-Revoked: %zu\r\n",
 				     trust_revoked_count(n->trust));
 	}
@@ -66,7 +66,7 @@ void
 reply_add_members(const struct node *n, struct inbound_request *r,
 		  const char *header)
 {
-	struct bytes urls = {0};
+	struct bytes urls = {};
 	size_t i;
 
 	for (i = 0; i < n->addresses.count; i++)
@@ -93,7 +93,7 @@ bool
 reply_check_running(struct node *n, struct inbound_request *r)
 {
 	if (n->ending.is_stopping)
-		reply_problem(n, r, PROBLEM_SHUTTING_DOWN, NULL,
+		reply_problem(n, r, PROBLEM_SHUTTING_DOWN, nullptr,
 			      "this member is shutting down");
 	return !n->ending.is_stopping;
 }
@@ -101,7 +101,8 @@ reply_check_running(struct node *n, struct inbound_request *r)
 static void
 end_unwanted(struct node *n, struct inbound_request *r)
 {
-	reply_problem(n, r, PROBLEM_NO_LEADER, NULL, "the client did not wait");
+	reply_problem(n, r, PROBLEM_NO_LEADER, nullptr,
+		      "the client did not wait");
 }
 
 bool
@@ -185,7 +186,7 @@ reply_send_long(struct node *n, struct inbound_request *r, const char *type,
 void
 reply_json(struct node *n, struct inbound_request *r, json_t *root)
 {
-	struct bytes body = {0};
+	struct bytes body = {};
 
 	json_write_steal(&body, root);
 	bytes_append_char(&body, '\n');
@@ -196,7 +197,7 @@ void
 reply_problem(struct node *n, struct inbound_request *r, enum problem_kind kind,
 	      const char *hint, const char *format, ...)
 {
-	struct bytes body = {0};
+	struct bytes body = {};
 	char detail[512];
 	va_list args;
 
@@ -214,8 +215,8 @@ void
 reply_error(struct node *n, struct inbound_request *r, enum problem_kind kind,
 	    const struct rk_error *err)
 {
-	reply_problem(n, r, kind, err->hint[0] != '\0' ? err->hint : NULL, "%s",
-		      err->text);
+	reply_problem(n, r, kind, err->hint[0] != '\0' ? err->hint : nullptr,
+		      "%s", err->text);
 }
 
 void
@@ -225,7 +226,7 @@ reply_refuse_entry(struct node *n, struct inbound_request *r,
 		   const char *format, ...)
 {
 	struct problem_entry entry = {.position = position};
-	struct bytes body = {0};
+	struct bytes body = {};
 	char detail[sizeof entry.reason + 64];
 	va_list args;
 
@@ -244,7 +245,7 @@ reply_refuse_entry(struct node *n, struct inbound_request *r,
 void
 reply_ask_another(struct node *n, struct inbound_request *r, const char *detail)
 {
-	struct bytes body = {0};
+	struct bytes body = {};
 
 	problem_encode_ask_another(&body, detail, leader_url(n));
 	reply_send(n, r, problem_status(PROBLEM_INTERNAL),
@@ -256,7 +257,7 @@ reply_problem_partial(struct node *n, struct inbound_request *r,
 		      enum problem_kind kind, const char *hint,
 		      const char *detail)
 {
-	struct bytes body = {0};
+	struct bytes body = {};
 
 	problem_encode_partial(&body, kind, detail, leader_url(n), hint);
 	reply_send(n, r, problem_status(kind), "application/problem+json",

@@ -65,7 +65,7 @@ void reply_ask_another(struct node *n, struct inbound_request *r,
 /* Answer 200 with `root` on one line, and release it. */
 void reply_json(struct node *n, struct inbound_request *r, json_t *root);
 
-/* The parameter in a path below /v1/, such as `7` in `/v1/log/7`; or NULL. */
+/* The parameter in a path below /v1/, such as `7` in `/v1/log/7`; or null. */
 const char *reply_request_parameter(const struct inbound_request *r);
 
 /* Whether the method is GET or HEAD. */

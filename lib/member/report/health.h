@@ -18,7 +18,7 @@ struct health_check {
 			     rename it. */
 	enum problem_field
 		field; /* It shows the first of its rows that holds. */
-	/* The message, or NULL if all is well. It may be in `text`, which has
+	/* The message, or null if all is well. It may be in `text`, which has
 	 * HEALTH_TEXT_BYTES. */
 	const char *(*find)(struct node *n, char *text);
 };
@@ -27,7 +27,7 @@ extern const struct health_check health_checks[];
 extern const size_t health_check_count;
 
 /* Why the files of --tls were not read again, or others do not accept this
- * member's certificate; NULL: all is well. */
+ * member's certificate; null: all is well. */
 const char *health_trust_error(const struct node *n);
 
 #endif /* MEMBER_REPORT_HEALTH_H */

@@ -50,11 +50,11 @@ put_known(json_t *o, const char *name, bool is_known, uint64_t n)
 	put(o, name, is_known ? number(n) : json_null());
 }
 
-/* Add `text`; or null, if it is NULL. */
+/* Add `text`; or null, if it is null. */
 static void
 put_text(json_t *o, const char *name, const char *text)
 {
-	put(o, name, text != NULL ? json_text(text) : json_null());
+	put(o, name, text != nullptr ? json_text(text) : json_null());
 }
 
 static json_t *
@@ -181,7 +181,8 @@ add_raft(json_t *o, const struct node *n, const struct core_status *s)
 	put(o, "term", number(s->hard_state.term));
 	put(o, "vote", number(s->hard_state.vote));
 	put(o, "leader", number(leader));
-	put_text(o, "leader_url", leader != 0 ? members_leader_url(n) : NULL);
+	put_text(o, "leader_url",
+		 leader != 0 ? members_leader_url(n) : nullptr);
 	put_text(o, "address", n->url);
 	put(o, "kept", number(history_first(machine_history(n->machine))));
 	put(o, "first", number(s->first));
@@ -210,9 +211,9 @@ add_problems(json_t *o, struct node *n)
 		if (json_is_string(json_object_get(o, name)))
 			continue;
 		found = health_checks[i].find(n, text);
-		if (found != NULL)
+		if (found != nullptr)
 			put_text(o, name, found);
-		if (found != NULL && health_checks[i].field == STATUS_ERROR)
+		if (found != nullptr && health_checks[i].field == STATUS_ERROR)
 			put_text(o, "error_kind", health_checks[i].kind);
 	}
 }
@@ -280,7 +281,7 @@ add_certificates(json_t *o, const struct node *n)
 	json_t *clients;
 	size_t i;
 
-	if (n->trust == NULL)
+	if (n->trust == nullptr)
 		return;
 	put(o, "certificate_until", time_text(trust_until_ms(n->trust)));
 	reserve(o, STATUS_CERTIFICATE_WARNING);
@@ -298,7 +299,7 @@ add_certificates(json_t *o, const struct node *n)
 static void
 add_lists(json_t *o, const struct node *n)
 {
-	if (n->trust == NULL)
+	if (n->trust == nullptr)
 		return;
 	put_text(o, "authority", trust_authority_pin(n->trust));
 	put_text(o, "lists", trust_digest(n->trust));
@@ -429,7 +430,7 @@ static void
 decode_member(const json_t *member, struct rk_member_status *m)
 {
 	json_t *status = json_object_get(member, "status");
-	struct bytes text = {0};
+	struct bytes text = {};
 	struct rk_error ignored;
 
 	m->reachable = json_is_object(status) &&
@@ -447,7 +448,7 @@ static void
 put_verdict(json_t *o, const json_t *members)
 {
 	struct rk_cluster_status *s = mem_alloc(1, sizeof *s);
-	const json_t *member, *leader = NULL;
+	const json_t *member, *leader = nullptr;
 	char note[COPIES_TEXT_BYTES];
 	rk_term term = 0;
 	size_t i;
@@ -467,8 +468,8 @@ put_verdict(json_t *o, const json_t *members)
 		status_decode_stream(leader, &s->members[i]);
 	verdict_judge(s);
 	put_text(o, "verdict", rk_verdict_name(s->verdict));
-	put_text(o, "reason", s->reason[0] != '\0' ? s->reason : NULL);
-	put_text(o, "copies", copies_note(s, note) ? note : NULL);
+	put_text(o, "reason", s->reason[0] != '\0' ? s->reason : nullptr);
+	put_text(o, "copies", copies_note(s, note) ? note : nullptr);
 	rk_cluster_status_free(s);
 }
 
@@ -488,14 +489,14 @@ finish(struct survey *s)
 	mem_free(s);
 }
 
-/* Add a member's answer; this owns `status` from now on. NULL: the member was
+/* Add a member's answer; this owns `status` from now on. Null: the member was
  * not reached, for the reason `why`. */
 static void
 note_member(struct survey *s, json_t *member, json_t *status, const char *why)
 {
-	put(member, "reachable", json_boolean(status != NULL));
+	put(member, "reachable", json_boolean(status != nullptr));
 	put_text(member, "error", why);
-	put(member, "status", status != NULL ? status : json_null());
+	put(member, "status", status != nullptr ? status : json_null());
 	s->waiting--;
 }
 
@@ -507,33 +508,35 @@ on_answer(void *user, struct outbound_call *call,
 	struct survey *s = q->survey;
 	const char *why = reply->why;
 	struct rk_error err;
-	json_t *status = NULL;
+	json_t *status = nullptr;
 
 	(void)call;
 	if (reply->outcome == OUTBOUND_OK &&
 	    json_read(reply->body, LIMIT_JSON_BYTES, &status, &err))
 		why = "its reply is not a status";
 	/* A refusal is JSON too, and another cluster may have the address. */
-	if (status != NULL &&
+	if (status != nullptr &&
 	    strcmp(status_cluster(status), s->node->self.cluster) != 0) {
 		if (reply->status != 200)
-			problem_decode(reply->status, reply->body, &err, NULL);
+			problem_decode(reply->status, reply->body, &err,
+				       nullptr);
 		else
 			error_set(&err, RK_DENIED, "belongs to cluster %.40s",
 				  status_cluster(status));
 		why = err.text;
 		json_decref(status);
-		status = NULL;
+		status = nullptr;
 	}
-	if (status != NULL && !json_equal(json_object_get(status, "id"),
-					  json_object_get(q->member, "id"))) {
+	if (status != nullptr &&
+	    !json_equal(json_object_get(status, "id"),
+			json_object_get(q->member, "id"))) {
 		why = "another member answers at its address";
 		json_decref(status);
-		status = NULL;
+		status = nullptr;
 	}
-	if (status == NULL)
+	if (status == nullptr)
 		put_text(q->member, "cause", cause_name(reply->cause));
-	note_member(s, q->member, status, status != NULL ? NULL : why);
+	note_member(s, q->member, status, status != nullptr ? nullptr : why);
 	mem_free(q);
 	if (s->waiting == 0)
 		finish(s);
@@ -562,7 +565,7 @@ ask(struct survey *s, rk_id id, bool voter)
 		put(member, "witness", json_true());
 	json_array_append_new(s->members, member);
 	if (id == n->self.id) {
-		note_member(s, member, status_object(n), NULL);
+		note_member(s, member, status_object(n), nullptr);
 		return;
 	}
 	request.user = mem_dup(&call, sizeof call);

@@ -23,7 +23,7 @@ static const char *const kind_name[] = {
 	[METER_HEARTBEAT] = "heartbeat",
 	[METER_SNAPSHOT] = "snapshot",
 };
-_Static_assert(LEN(kind_name) == METER_KINDS, "name every kind");
+static_assert(LEN(kind_name) == METER_KINDS, "name every kind");
 
 /* ---- the text format of Prometheus ---- */
 
@@ -214,7 +214,7 @@ print_members(struct view *v)
 static void
 print_witness(struct view *v)
 {
-	struct witness_state w = {.bytes = 0};
+	struct witness_state w = {};
 
 	if (v->node->settings.witness != 0)
 		witness_state(v->node, &w);
@@ -448,7 +448,7 @@ print_certificate(struct view *v)
 	const struct trust *t = v->node->trust;
 	uint64_t now_ms = clock_wall_ms(), until_ms;
 
-	if (t == NULL)
+	if (t == nullptr)
 		return;
 	until_ms = trust_until_ms(t);
 	gauge(v, "raftkit_certificate_lasts_seconds",
@@ -458,7 +458,7 @@ print_certificate(struct view *v)
 	      (until_ms - trust_from_ms(t)) / 1000,
 	      "For how long in all it is valid.");
 	gauge(v, "raftkit_certificate_error",
-	      health_trust_error(v->node) != NULL,
+	      health_trust_error(v->node) != nullptr,
 	      "1 if the files with certificates, revocations and tokens could "
 	      "not be read again, or others refuse the certificate.");
 	gauge(v, "raftkit_can_sign", cert_can_sign(v->node),
@@ -477,7 +477,7 @@ print_head(struct view *v)
 	gauge(v, "raftkit_head_timestamp_seconds", s.time_ms / 1000,
 	      "Unix time of the newest head that this member has signed or "
 	      "verified.");
-	gauge(v, "raftkit_head_differs", s.difference != NULL,
+	gauge(v, "raftkit_head_differs", s.difference != nullptr,
 	      "1 if this member's history differs from a signed head.");
 }
 
@@ -620,7 +620,7 @@ print_problems(struct view *v)
 	for (; c < health_checks + health_check_count; c++) {
 		label(v, "kind=\"%s\",level=\"%s\"", c->kind,
 		      c->field == STATUS_ERROR ? "error" : "warning");
-		sample(v, c->find(v->node, text) != NULL);
+		sample(v, c->find(v->node, text) != nullptr);
 	}
 }
 

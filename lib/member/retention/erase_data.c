@@ -70,14 +70,14 @@ static enum rk_code
 describe(struct history *h, rk_index index, struct erased_list *list,
 	 struct rk_error *err)
 {
-	struct bytes text = {0};
+	struct bytes text = {};
 	struct erased e;
 	uint64_t offset;
 	rk_index end;
 	enum rk_code rc;
 	struct line line;
 
-	if (index < history_first(h) || erased_find(list, index) != NULL)
+	if (index < history_first(h) || erased_find(list, index) != nullptr)
 		return RK_OK;
 	if (index > history_last(h))
 		return error_set(err, RK_ABSENT,
@@ -143,7 +143,7 @@ count_with_data(const struct erase_plan *p)
 	size_t count = 0;
 
 	for (d = found->items; d < found->items + found->count; d++) {
-		if (erased_find(&p->list, d->index) == NULL)
+		if (erased_find(&p->list, d->index) == nullptr)
 			continue;
 		count += !has_data[d->root];
 		has_data[d->root] = true;
@@ -152,7 +152,7 @@ count_with_data(const struct erase_plan *p)
 }
 
 /* Write the entries of `set` that were not named as a field. Unless `list` is
- * NULL, only those that it has. */
+ * null, only those that it has. */
 static void
 put_derived(struct bytes *out, const char *name, const struct derived_set *set,
 	    const struct erased_list *list)
@@ -163,8 +163,8 @@ put_derived(struct bytes *out, const char *name, const struct derived_set *set,
 	bytes_printf(out, ",\"%s\":[", name);
 	for (i = 0; i < set->count; i++) {
 		if (set->items[i].is_named ||
-		    (list != NULL &&
-		     erased_find(list, set->items[i].index) == NULL))
+		    (list != nullptr &&
+		     erased_find(list, set->items[i].index) == nullptr))
 			continue;
 		bytes_printf(out, "%s%" PRIu64, comma, set->items[i].index);
 		comma = ",";
@@ -177,13 +177,13 @@ erase_data_close(struct node *n)
 {
 	struct erase_plan *p = n->erase_plan;
 
-	if (p == NULL)
+	if (p == nullptr)
 		return;
 	derived_close(&p->search);
 	erased_close(&p->list);
 	bytes_close(&p->hashes);
 	mem_free(p);
-	n->erase_plan = NULL;
+	n->erase_plan = nullptr;
 }
 
 static bool
@@ -201,7 +201,7 @@ resume(struct node *n, const struct erase_spec *w)
 	struct erase_plan *p = n->erase_plan;
 	size_t forgotten = 0;
 
-	if (p == NULL || p->version != history_tally(h)->version ||
+	if (p == nullptr || p->version != history_tally(h)->version ||
 	    n->now_ms >= p->step_ms + FORGET_REPEAT_MS || !is_plan_of(p, w)) {
 		erase_data_close(n);
 		p = n->erase_plan = mem_alloc(1, sizeof *p);
@@ -269,7 +269,7 @@ advance(struct node *n, struct change *c, struct erase_plan *p,
 	for (i = 0; i < p->list.count; i++)
 		w->bytes += p->list.items[i].len;
 	put_derived(&w->answer, "derived", &p->search.found, &p->list);
-	put_derived(&w->answer, "remaining", &p->search.unproven, NULL);
+	put_derived(&w->answer, "remaining", &p->search.unproven, nullptr);
 	/* raft-forget of the last release refuses a leader without this. */
 	bytes_printf(&w->answer, ",\"version\":%d", VERSION_ERASES);
 	if (w->found == 0)
@@ -301,8 +301,8 @@ erase_data_plan(struct node *n, struct change *c, struct rk_error *err)
 		return error_hint(err, "see raftkit-machine(7)");
 	}
 	/* Two long plans would replace each other for ever. */
-	if (p != NULL && p->is_working && n->now_ms < p->step_ms + PAUSE_MS &&
-	    !is_plan_of(p, c->detail)) {
+	if (p != nullptr && p->is_working &&
+	    n->now_ms < p->step_ms + PAUSE_MS && !is_plan_of(p, c->detail)) {
 		c->needs_time = true;
 		error_set(err, RK_REJECTED, "another erasure is being planned");
 		return error_hint(err, "try again soon");

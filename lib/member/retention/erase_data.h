@@ -20,8 +20,8 @@ struct erase_spec {
 void erase_spec_free(void *spec);
 
 /* For CHANGE_ERASE: describe the entries that have data. */
-RK_CHECKED enum rk_code erase_data_plan(struct node *n, struct change *c,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code erase_data_plan(struct node *n, struct change *c,
+					   struct rk_error *err);
 
 /* Free the plan. Otherwise it is kept for a while, as a request may end before
  * its plan is complete, and is then repeated. */

@@ -115,7 +115,7 @@ find_first(struct node *n, struct change *c, rk_index *first,
 	/* The copies of unfinished attempts would take the place of the entries
 	 * that these were to keep, and be copied again. */
 	return keep_limits_find_cut(
-		n, c->request != NULL ? service_span(n, w->limit) : w->limit,
+		n, c->request != nullptr ? service_span(n, w->limit) : w->limit,
 		first, err);
 }
 
@@ -127,7 +127,7 @@ static enum rk_code
 step_back(struct history *h, rk_index before, rk_index *first,
 	  struct rk_error *err)
 {
-	struct bytes text = {0};
+	struct bytes text = {};
 	rk_index at = *first, end;
 	enum rk_code rc = RK_OK;
 	struct line line;
@@ -155,7 +155,8 @@ note_asked(const struct node *n, struct change *c)
 	const struct attempts *a = &n->forgetting->attempts;
 	struct forget_spec *w = forget_spec_of(c);
 
-	w->asked = (struct forget_limit){w->by, w->limit, c->request != NULL};
+	w->asked =
+		(struct forget_limit){w->by, w->limit, c->request != nullptr};
 	if (w->by == FORGET_BEFORE_INDEX && w->limit == a->tried_first)
 		w->asked = a->tried;
 }
@@ -182,7 +183,7 @@ note_unfinished(struct node *n, const struct change *c, rk_index first)
 	a->asked = forget_spec_of(c)->asked;
 	a->asked_ms = n->now_ms;
 	a->first = first;
-	if (c->request != NULL)
+	if (c->request != nullptr)
 		pause_setting(n, FORGET_REPEAT_MS);
 }
 
@@ -196,15 +197,15 @@ limit_to_saved(struct node *n, struct change *c, rk_index before,
 	bool may_come;
 
 	if (feed_may_forget(n, *first, &may_come, err) == RK_OK) {
-		if (n->feed != NULL &&
-		    c->request == NULL) /* The next steps need not wait. */
+		if (n->feed != nullptr &&
+		    c->request == nullptr) /* The next steps need not wait. */
 			n->self.to_forget = *first + (last - *first) / 2;
 		return RK_OK;
 	}
 	if (may_come && c->dry_run)
 		return RK_OK;
 	c->needs_time = may_come;
-	if (c->request != NULL || feed_first_needed(n) <= before)
+	if (c->request != nullptr || feed_first_needed(n) <= before)
 		return err->code;
 	*first = feed_first_needed(n);
 	retry_soon(n);
@@ -221,12 +222,12 @@ copy_survivors(struct node *n, struct change *c, rk_index before,
 
 	if (keep_limits_have_rules(n)) {
 		/* The copies must not advance a limit such as a size. */
-		if (c->request != NULL) {
+		if (c->request != nullptr) {
 			forget_spec_of(c)->by = FORGET_BEFORE_INDEX;
 			forget_spec_of(c)->limit = *first;
 		}
 		rc = keep_older(n, c, first, err);
-		if (rc && c->request != NULL)
+		if (rc && c->request != nullptr)
 			note_unfinished(n, c, *first);
 		if (rc)
 			return rc;
@@ -235,9 +236,9 @@ copy_survivors(struct node *n, struct change *c, rk_index before,
 	if (!rc || keep_keys_until(n) == 0)
 		return rc;
 	note_unfinished(n, c, *first);
-	if (c->request != NULL)
+	if (c->request != nullptr)
 		return rc;
-	if (rc != RK_REJECTED || c->next == NULL) {
+	if (rc != RK_REJECTED || c->next == nullptr) {
 		c->until_ms = n->now_ms + FORGET_OWN_MS; /* It continues. */
 		return rc;
 	}
@@ -255,7 +256,7 @@ check_agreement(const struct node *n, struct change *c, struct rk_error *err)
 	struct id_set up;
 	enum rk_code rc;
 
-	if (c->request == NULL) {
+	if (c->request == nullptr) {
 		rc = keep_compare_all(n, err);
 	} else {
 		changes_up(n, &up);
@@ -313,7 +314,7 @@ enum rk_code
 forget_plan(struct node *n, struct change *c, struct rk_error *err)
 {
 	struct history *h = machine_history(n->machine);
-	bool by_rules = c->request == NULL && keep_limits_have_rules(n);
+	bool by_rules = c->request == nullptr && keep_limits_have_rules(n);
 	struct attempts *attempts = &n->forgetting->attempts;
 	rk_index before, first;
 	enum rk_code rc;
@@ -341,7 +342,7 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 		first = attempts->first;
 	if (!rc && first > before) {
 		rc = keep_groups(n, c, &first, err);
-		if (rc && c->request != NULL)
+		if (rc && c->request != nullptr)
 			note_unfinished(n, c, first);
 	}
 	if (!rc && c->dry_run && forget_spec_of(c)->by != FORGET_BEFORE_INDEX) {
@@ -353,7 +354,7 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 		return err->code;
 	if (!rc && first > before && lost_keys_check(n, c, first, err))
 		return err->code;
-	if (!rc && first > before && c->request == NULL && !by_rules &&
+	if (!rc && first > before && c->request == nullptr && !by_rules &&
 	    keep_keys_until(n) == 0) {
 		n->forgetting->is_mostly_kept =
 			!keep_keys_is_worth_it(n, first);
@@ -372,7 +373,7 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 			if (rc && !by_rules)
 				note_unfinished(n, c, first);
 		}
-		if (rc && c->request != NULL &&
+		if (rc && c->request != nullptr &&
 		    forget_spec_of(c)->is_unfinished)
 			name_safe_repeat(first, err);
 		if (!rc && first > before)
@@ -384,7 +385,7 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 	if (rc)
 		return rc;
 	c->needs_time = false;
-	if (c->request != NULL && first <= before &&
+	if (c->request != nullptr && first <= before &&
 	    forget_spec_of(c)->hold.why[0] != '\0')
 		return forget_refuse_held(c, 0, err);
 	return RK_OK;
@@ -574,7 +575,7 @@ find_beginning(struct node *n, const struct beginning *announced,
 	if (n->now_ms < n->forgetting->mend_ms)
 		return false;
 	rc = history_confirm_beginning(h, announced, kept, &err);
-	if (rc == RK_CORRUPT && scrub_trouble(n) != NULL) {
+	if (rc == RK_CORRUPT && scrub_trouble(n) != nullptr) {
 		/* The other members have forgotten the entries that could
 		 * repair the lines before it. The lines after it then show
 		 * whether `announced` is right. */

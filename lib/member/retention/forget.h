@@ -22,8 +22,8 @@ uint64_t forget_deadline_ms(const struct node *n);
 
 /* Set c->spec.kept to the first entry that is to be kept. RK_REJECTED with
  * c->needs_time: try again in the next pass. */
-RK_CHECKED enum rk_code forget_plan(struct node *n, struct change *c,
-				    struct rk_error *err);
+[[nodiscard]] enum rk_code forget_plan(struct node *n, struct change *c,
+				       struct rk_error *err);
 
 /* RK_REJECTED: a group has stopped the request `c`, which has forgotten only
  * the entries before `first`; 0: none. */

@@ -96,7 +96,7 @@ age_search_run(struct age_search *s, struct history *h, struct portion portion,
 	       rk_index *first, struct rk_error *err)
 {
 	rk_index last = history_last(h), end;
-	struct bytes piece = {0};
+	struct bytes piece = {};
 	enum rk_code rc = RK_OK;
 	bool is_over = false;
 

@@ -44,8 +44,8 @@ void age_search_begin(struct age_search *s, const struct node *n,
 
 /* Find the first entry that is not known to be old; at most the last of the
  * history. RK_REJECTED: call it again in the next pass. */
-RK_CHECKED enum rk_code age_search_run(struct age_search *s, struct history *h,
-				       struct portion portion, rk_index *first,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code
+age_search_run(struct age_search *s, struct history *h, struct portion portion,
+	       rk_index *first, struct rk_error *err);
 
 #endif /* MEMBER_RETENTION_FORGET_AGE_H */

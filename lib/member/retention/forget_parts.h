@@ -107,7 +107,7 @@ struct forgetting {
 	struct keeping keeping;
 	struct older older;
 	struct past_rules past;
-	/* The first and the last pass of keep_groups.c; or NULL. */
+	/* The first and the last pass of keep_groups.c; or null. */
 	struct groups_pass *groups[2];
 	/* The group that has last stopped the setting, and whether that was a
 	 * step of the size. */

@@ -10,7 +10,7 @@ keep_fate_expiry_ms(const struct keep_setting *s, const struct keep_entry *e,
 		    const struct keep_moment *m)
 {
 	const struct keep_rule *rule = keep_rules_find(s->rules, e->key);
-	const uint64_t age_ms = rule != NULL ? rule->age_ms : s->age_ms;
+	const uint64_t age_ms = rule != nullptr ? rule->age_ms : s->age_ms;
 
 	if (age_ms == 0)
 		return KEEP_NEVER;
@@ -34,20 +34,21 @@ keep_fate(const struct keep_setting *s, const struct keep_entry *e,
 {
 	const struct keep_rule *rule = keep_rules_find(s->rules, e->key);
 	const bool has_size =
-		(rule != NULL ? rule->size_bytes : s->size_bytes) != 0;
+		(rule != nullptr ? rule->size_bytes : s->size_bytes) != 0;
 
 	if (!e->is_original)
 		return KEEP_GOES_AS_NO_ORIGINAL;
 	if (keep_fate_expiry_ms(s, e, m) < m->now_ms)
 		return KEEP_GOES_BY_AGE;
-	if (rule == NULL && is_bookkeeping(e))
+	if (rule == nullptr && is_bookkeeping(e))
 		return KEEP_GOES_AS_BOOKKEEPING;
 	/* A size says which entries may go when space is short. Without any,
 	 * an operator removes all that has no rule. */
 	if (m->is_requested && has_size)
 		return KEEP_GOES_ON_REQUEST;
 	if (m->is_requested)
-		return rule != NULL || keep_rules_size_bytes(s->rules, 0) != 0
+		return rule != nullptr ||
+				       keep_rules_size_bytes(s->rules, 0) != 0
 			       ? KEEP_STAYS
 			       : KEEP_GOES_ON_REQUEST;
 	return has_size && e->at < m->within_size ? KEEP_GOES_BY_SIZE
@@ -67,8 +68,8 @@ least_age_of_class(const struct keep_setting *s,
 	const struct keep_entry e = {
 		.key = {key, class->len + class->is_prefix},
 		.is_original = true,
-		.is_settled_job = strstr(class->text, KEY_FAILED) != NULL ||
-				  strstr(class->rest, KEY_FAILED) != NULL};
+		.is_settled_job = strstr(class->text, KEY_FAILED) != nullptr ||
+				  strstr(class->rest, KEY_FAILED) != nullptr};
 	size_t i;
 
 	memcpy(key, class->text, class->len);
@@ -85,12 +86,13 @@ keep_fate_least_age_ms(const struct keep_setting *s,
 		       const struct key_pattern *keys)
 {
 	static const struct key_pattern all = {.is_prefix = true};
-	static const struct key_pattern none = {.is_prefix = false};
-	const struct key_pattern *wanted = keys != NULL ? keys : &all;
+	static const struct key_pattern none = {};
+	const struct key_pattern *wanted = keys != nullptr ? keys : &all;
 	uint64_t least_ms = least_age_of_class(s, wanted), age_ms;
 	size_t i;
 
-	if (keys == NULL && (age_ms = least_age_of_class(s, &none)) < least_ms)
+	if (keys == nullptr &&
+	    (age_ms = least_age_of_class(s, &none)) < least_ms)
 		least_ms = age_ms;
 	for (i = 0; wanted->is_prefix && i < s->rules->count; i++) {
 		const struct key_pattern *named = &s->rules->items[i].keys;

@@ -55,7 +55,7 @@ uint64_t keep_fate_expiry_ms(const struct keep_setting *s,
 			     const struct keep_moment *m);
 
 /* How long each entry that `keys` selects stays at least, whoever cuts the log:
- * an age, or KEEP_NEVER. 0: some may go at any time. NULL selects the entries
+ * an age, or KEEP_NEVER. 0: some may go at any time. Null selects the entries
  * without a key, and those of all keys that are not reserved. */
 uint64_t keep_fate_least_age_ms(const struct keep_setting *s,
 				const struct key_pattern *keys);

@@ -66,7 +66,7 @@ struct visit {
 static bool
 can_resume(const struct groups_pass *p, const struct pass_purpose *purpose)
 {
-	return p != NULL && p->is_under_way &&
+	return p != nullptr && p->is_under_way &&
 	       p->node->now_ms < p->step_ms + FORGET_REPEAT_MS &&
 	       p->purpose.begin == purpose->begin &&
 	       p->purpose.end == purpose->end &&
@@ -93,7 +93,7 @@ resume(struct node *n, const struct change *c, rk_index end, bool is_last)
 		p->applied = machine_applied(n->machine);
 		p->is_first_round = true;
 	}
-	p->is_requested = c->request != NULL;
+	p->is_requested = c->request != nullptr;
 	p->is_dry_run = c->dry_run;
 	/* Without rules, steps are frequent. A move to the end of the log saves
 	 * the next ones a write. */
@@ -136,7 +136,7 @@ next_group(struct groups_pass *p)
 {
 	const struct keys *keys = key_table(p->node);
 
-	while (keys != NULL && !p->is_under_way) {
+	while (keys != nullptr && !p->is_under_way) {
 		if (job_table_version(p->node) == 0) {
 			p->is_under_way = true;
 			break;
@@ -165,7 +165,7 @@ next_group(struct groups_pass *p)
 static enum rk_code
 postpone(const struct groups_pass *p, struct change *c, struct rk_error *err)
 {
-	if (c->request == NULL)
+	if (c->request == nullptr)
 		c->until_ms = p->node->now_ms + FORGET_OWN_MS;
 	if (p->is_copying)
 		error_set(err, RK_REJECTED,
@@ -211,7 +211,7 @@ find_job(const struct visit *v, rk_index *job, bool *is_found,
 	const rk_index began =
 		p->searched != 0 ? p->searched : v->group->head.next;
 	struct backlog b = {.oldest = began};
-	bool is_done = selection == NULL, is_late = false;
+	bool is_done = selection == nullptr, is_late = false;
 	rk_index from = began;
 
 	while (!is_done && !is_late) {
@@ -332,14 +332,14 @@ plan_copies(struct visit *v)
 	const struct job_row *row;
 
 	while ((row = queue_view_uncopied(&v->source.view, from,
-					  p->purpose.end)) != NULL) {
+					  p->purpose.end)) != nullptr) {
 		const struct lost *const lost =
 			scrub_lost_at(p->node, row->job);
 
 		v->waiting = row->job;
-		if (lost == NULL && v->group->selection != NULL)
+		if (lost == nullptr && v->group->selection != nullptr)
 			plan_copies_from(v, from);
-		if (lost == NULL || !p->purpose.is_forced)
+		if (lost == nullptr || !p->purpose.is_forced)
 			return;
 		from = lost->last + 1;
 	}
@@ -359,9 +359,9 @@ awaits_records(struct visit *v)
 	const struct job_row *const row =
 		job_rows_next(&v->group->rows, 0, 1U << ROW_UNREAD);
 
-	return row != NULL && row->job < v->pass->purpose.end &&
+	return row != nullptr && row->job < v->pass->purpose.end &&
 	       !(v->pass->purpose.is_forced &&
-		 scrub_trouble(v->pass->node) != NULL);
+		 scrub_trouble(v->pass->node) != nullptr);
 }
 
 /* ---- writing ---- */
@@ -402,7 +402,7 @@ use_reserve(const struct visit *v, const struct queue_batch *b)
 static bool
 write_batch(struct visit *v, bool is_short)
 {
-	struct queue_batch b = {.uses_reserve = false};
+	struct queue_batch b = {};
 
 	for (; v->moves || copies(v); v->cut.copy_most /= 2) {
 		make_batch(v, &b);
@@ -505,7 +505,7 @@ visit_group(struct groups_pass *p, struct rk_error *err)
 	enum rk_code rc;
 
 	p->is_in_group = false;
-	if (v.group == NULL)
+	if (v.group == nullptr)
 		return RK_OK;
 	rc = job_table_read(p->node, v.group, p->portion, err);
 	if (rc == RK_REJECTED) {
@@ -521,7 +521,7 @@ visit_group(struct groups_pass *p, struct rk_error *err)
 		p->searched = 0;
 	p->group.position.index = v.group->head_index;
 	p->group.selection.index = v.group->selection_index;
-	job_source_open(&v.source, p->node, v.group, NULL);
+	job_source_open(&v.source, p->node, v.group, nullptr);
 	note_needs(&v);
 	job_source_close(&v.source);
 	return RK_OK;
@@ -545,7 +545,7 @@ read_groups(struct groups_pass *p, struct change *c, struct rk_error *err)
 	}
 	/* A group that is being created begins at the present first entry. */
 	p->must_wait |= p->is_last && !p->is_under_way &&
-			service_is_writing_any(p->node, is_selection, NULL);
+			service_is_writing_any(p->node, is_selection, nullptr);
 	if (p->is_under_way || p->must_wait)
 		return postpone(p, c, err);
 	if (p->hold.why[0] != '\0')
@@ -575,13 +575,13 @@ keep_groups(struct node *n, struct change *c, rk_index *first,
 		return RK_OK;
 	/* Without a table, keep_keys() holds up the cut itself. */
 	if (c->dry_run && n->addresses.version >= VERSION_KEYS &&
-	    key_table_with_gap(n) == NULL)
+	    key_table_with_gap(n) == nullptr)
 		return error_set(err, RK_REJECTED,
 				 "the leader is still reading its keys");
 	if (!w->has_read_groups &&
 	    read_groups(resume(n, c, w->wanted, false), c, err))
 		return err->code;
-	w->has_read_groups = key_table(n) != NULL;
+	w->has_read_groups = key_table(n) != nullptr;
 	stop_at_hold(w, first);
 	return RK_OK;
 }
@@ -595,8 +595,8 @@ keep_groups_prepare(struct node *n, struct change *c, rk_index *first,
 
 	/* Another change waits. The next step waits for the remaining copies.
 	 */
-	if (rc == RK_REJECTED && p->is_copying && c->request == NULL &&
-	    c->next != NULL) {
+	if (rc == RK_REJECTED && p->is_copying && c->request == nullptr &&
+	    c->next != nullptr) {
 		*first = p->purpose.begin;
 		n->forgetting->next_ms = n->now_ms + FORGET_OWN_MS;
 		return RK_OK;

@@ -19,16 +19,16 @@
 /* Lower `*first` to the first entry that a group needs, and name that group in
  * the `hold` of the change `c`. This reads the groups once for each change.
  * RK_REJECTED: ask again in the next pass. */
-RK_CHECKED enum rk_code keep_groups(struct node *n, struct change *c,
-				    rk_index *first, struct rk_error *err);
+[[nodiscard]] enum rk_code keep_groups(struct node *n, struct change *c,
+				       rk_index *first, struct rk_error *err);
 
 /* Like keep_groups(), as the last step before the cut: read the groups again,
  * and wait until their new heads and copies are written. A group that cannot
  * write them lowers `*first`, too. On full disks, only a client's request
  * writes them, while the log's reserve has room. */
-RK_CHECKED enum rk_code keep_groups_prepare(struct node *n, struct change *c,
-					    rk_index *first,
-					    struct rk_error *err);
+[[nodiscard]] enum rk_code keep_groups_prepare(struct node *n, struct change *c,
+					       rk_index *first,
+					       struct rk_error *err);
 
 void keep_groups_close(struct node *n);
 

@@ -38,9 +38,9 @@ keep_keys_is_worth_it(const struct node *n, rk_index first)
 
 	if (n->addresses.version < VERSION_KEYS)
 		return true;
-	for (i = 0; keys != NULL && i < keys_rows(keys); i++)
+	for (i = 0; keys != nullptr && i < keys_rows(keys); i++)
 		live += keys_row(keys, i, &key, &entry) && entry.at < first;
-	return keys != NULL && live <= (first - from) / 2;
+	return keys != nullptr && live <= (first - from) / 2;
 }
 
 /* Append a copy of an entry whose key has no write in flight. */
@@ -48,7 +48,7 @@ static void
 copy(struct node *n, const struct line *line, struct slice key,
      const struct key_entry *entry, bool uses_reserve)
 {
-	struct bytes data = {0};
+	struct bytes data = {};
 
 	line_decode_data(line, &data);
 	service_append(n, &(struct own_entry){.key = key,
@@ -96,7 +96,7 @@ copy_some(struct node *n, const struct keys *keys, bool is_requested,
 {
 	struct keeping *k = &n->forgetting->keeping;
 	const struct portion portion = budget_portion(&n->budget);
-	struct line_cursor cursor = {.at = 0};
+	struct line_cursor cursor = {};
 	enum rk_code rc = RK_OK;
 	struct key_entry entry;
 	const uint8_t *text;
@@ -151,15 +151,15 @@ keep_keys(struct node *n, struct change *c, rk_index first,
 	if (keep_keys_until(n) != first)
 		*k = (struct keeping){.first = first,
 				      .rebuilds = n->table.rebuilds};
-	if (keys != NULL && service_is_up_to_date(n) &&
-	    copy_some(n, keys, c->request != NULL, &c->needs_time, err)) {
+	if (keys != nullptr && service_is_up_to_date(n) &&
+	    copy_some(n, keys, c->request != nullptr, &c->needs_time, err)) {
 		if (!c->needs_time)
-			*k = (struct keeping){.first = 0};
+			*k = (struct keeping){};
 		return err->code;
 	}
-	if (keys != NULL && k->row == keys_rows(keys)) {
+	if (keys != nullptr && k->row == keys_rows(keys)) {
 		if (!k->is_found) {
-			*k = (struct keeping){.first = 0};
+			*k = (struct keeping){};
 			return RK_OK;
 		}
 		k->row = 0;

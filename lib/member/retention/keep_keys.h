@@ -14,8 +14,8 @@
  * forgotten. If not, some are copied; ask again in the next pass, unless
  * `c->needs_time` is set to false. For an operator's request, a few copies are
  * made even though the disks are full. */
-RK_CHECKED enum rk_code keep_keys(struct node *n, struct change *c,
-				  rk_index first, struct rk_error *err);
+[[nodiscard]] enum rk_code keep_keys(struct node *n, struct change *c,
+				     rk_index first, struct rk_error *err);
 
 /* The entry for which keep_keys() has been asked and that is not reached yet;
  * 0: none. A later one would never be reached, as copies make the log longer.

@@ -70,7 +70,7 @@ is_settled_job(const struct node *n, struct slice key, rk_index index)
 	struct group_key k;
 	struct group g;
 
-	if (keys == NULL || !group_key_parse(key.data, key.len, &k) ||
+	if (keys == nullptr || !group_key_parse(key.data, key.len, &k) ||
 	    k.kind != GROUP_KEY_FAILED)
 		return false;
 	if (keys_find(keys, key, &newest) && newest.index == index)
@@ -126,7 +126,7 @@ has_passed(const struct node *n, uint64_t time_ms)
 static enum rk_code
 go_on(struct node *n, struct change *c, struct rk_error *err)
 {
-	if (c->request == NULL)
+	if (c->request == nullptr)
 		c->until_ms = n->now_ms + FORGET_OWN_MS;
 	error_set(err, RK_REJECTED, "still copying entries that --keep keeps");
 	return forget_defer(c, err);
@@ -190,7 +190,7 @@ survey(struct node *n, struct change *c, rk_index end, struct rk_error *err)
 	struct older_survey *s = &n->forgetting->older.survey;
 	const struct portion portion = budget_portion(&n->budget);
 	const struct keys *keys = key_table(n);
-	struct walk w = {.bytes = 0};
+	struct walk w = {};
 	enum rk_code rc = RK_OK;
 
 	if (s->first != first || has_passed(n, s->again_ms))
@@ -269,7 +269,7 @@ keep_older_choose(struct node *n, struct change *c, rk_index *first,
 	rk_index begin = history_first(machine_history(n->machine));
 	struct older *o = &n->forgetting->older;
 
-	if (key_table(n) == NULL)
+	if (key_table(n) == nullptr)
 		return error_set(err, RK_REJECTED,
 				 "the leader is still reading its keys");
 	read_clocks(n);
@@ -281,7 +281,7 @@ keep_older_choose(struct node *n, struct change *c, rk_index *first,
 
 /* ---- copying ---- */
 
-/* Append an entry with the key of the copies; `original` may be NULL. */
+/* Append an entry with the key of the copies; `original` may be null. */
 static void
 append_kept(struct node *n, const struct bytes *data,
 	    const struct line *original, rk_index source)
@@ -294,7 +294,7 @@ append_kept(struct node *n, const struct bytes *data,
 		.source = source,
 		.uses_reserve = space_refuses(n, why)};
 
-	if (original != NULL) {
+	if (original != nullptr) {
 		e.was = original->index;
 		e.by = original->by;
 	}
@@ -306,10 +306,10 @@ append_kept(struct node *n, const struct bytes *data,
 static void
 end_copies(struct node *n)
 {
-	struct bytes text = {0};
+	struct bytes text = {};
 
 	bytes_append_text(&text, "copies of entries that --keep keeps");
-	append_kept(n, &text, NULL, 0);
+	append_kept(n, &text, nullptr, 0);
 	bytes_close(&text);
 }
 
@@ -327,7 +327,8 @@ copy(struct node *n, struct change *c, struct walk *w, struct rk_error *err)
 				 w->line.index);
 	/* Quotes double, and other entries are appended with the copies. */
 	if (space_refuses(n, why) &&
-	    (c->request == NULL || !forgetting_use_reserve(n, 2 * w->line.len)))
+	    (c->request == nullptr ||
+	     !forgetting_use_reserve(n, 2 * w->line.len)))
 		return error_set(err, RK_REJECTED,
 				 "%s: no room to copy entry %" PRIu64, why,
 				 w->line.index);
@@ -381,7 +382,7 @@ copy_some(struct node *n, struct change *c, rk_index end, struct rk_error *err)
 {
 	struct older *o = &n->forgetting->older;
 	uint64_t before = forget_spec_of(c)->copies;
-	struct walk w = {.bytes = 0};
+	struct walk w = {};
 	enum rk_code rc = RK_OK;
 
 	while (!rc && o->next < end && w.bytes < n->segment_bytes / PASS_PART &&
@@ -411,7 +412,7 @@ static void
 seek(struct older *o, rk_index index)
 {
 	if (index <= o->timeline.last)
-		o->timeline = (struct timeline){.last = 0};
+		o->timeline = (struct timeline){};
 	o->next = index;
 }
 
@@ -431,7 +432,7 @@ await_copies(struct node *n, struct change *c, struct rk_error *err)
 		return RK_OK;
 	if (lost < o->next)
 		seek(o, lost);
-	c->needs_time = c->request != NULL; /* The setting pauses. */
+	c->needs_time = c->request != nullptr; /* The setting pauses. */
 	return error_set(err, RK_REJECTED,
 			 "the copy of entry %" PRIu64 " was not appended",
 			 lost);
@@ -446,7 +447,7 @@ stop_short(struct node *n, struct change *c, struct rk_error *err)
 
 	if (forget_spec_of(c)->held == 0)
 		forget_spec_of(c)->held = o->next;
-	if (c->request != NULL) {
+	if (c->request != nullptr) {
 		c->needs_time = false;
 		return error_hint(err,
 				  "--keep keeps it; forget only the entries "
@@ -462,7 +463,7 @@ stop_short(struct node *n, struct change *c, struct rk_error *err)
 static bool
 is_step_over(const struct change *c)
 {
-	return c->request == NULL &&
+	return c->request == nullptr &&
 	       (forget_spec_of(c)->held != 0 || forget_spec_of(c)->is_awaited ||
 		forget_spec_of(c)->copies >= STEP_COPIES ||
 		forget_spec_of(c)->read_bytes >= STEP_BYTES);
@@ -481,10 +482,11 @@ keep_older(struct node *n, struct change *c, rk_index *first,
 		return err->code;
 	/* A request that was given up has passed over entries that the setting
 	 * keeps. */
-	if (o->next < begin || (o->moment.is_requested && c->request == NULL))
+	if (o->next < begin ||
+	    (o->moment.is_requested && c->request == nullptr))
 		seek(o, begin);
-	o->moment.is_requested = c->request != NULL;
-	forget_spec_of(c)->is_awaited |= c->next != NULL && o->next > begin;
+	o->moment.is_requested = c->request != nullptr;
+	forget_spec_of(c)->is_awaited |= c->next != nullptr && o->next > begin;
 	if (o->next < *first && !is_step_over(c)) {
 		rc = copy_some(n, c, *first, err);
 		if (rc == RK_REJECTED)
@@ -514,7 +516,7 @@ keep_older_count(struct node *n, struct change *c, rk_index first,
 					   .now_ms = clocks_reached_ms(n)};
 	const struct portion portion = budget_portion(&n->budget);
 	struct spared_count *s = &forget_spec_of(c)->spared;
-	struct walk w = {.bytes = 0};
+	struct walk w = {};
 	enum rk_code rc = RK_OK;
 
 	if (s->until_ms == 0)
@@ -536,7 +538,7 @@ keep_older_count(struct node *n, struct change *c, rk_index first,
 	}
 	walk_close(&w);
 	if (rc || s->next >= first || n->now_ms >= s->until_ms ||
-	    c->next != NULL)
+	    c->next != nullptr)
 		return rc;
 	return error_set(err, RK_REJECTED,
 			 "still counting the entries that stay");

@@ -27,20 +27,21 @@
 /* For the leader's own change `c`: the entries before `*first` are older than
  * the shortest age. Replace it with the first entry that is to stay in place.
  * RK_REJECTED: ask again in the next pass. */
-RK_CHECKED enum rk_code keep_older_choose(struct node *n, struct change *c,
-					  rk_index *first,
-					  struct rk_error *err);
+[[nodiscard]] enum rk_code keep_older_choose(struct node *n, struct change *c,
+					     rk_index *first,
+					     struct rk_error *err);
 
 /* Whether all entries before `*first` that are to stay have committed copies.
  * If not, some are copied; ask again in the next pass, unless c->needs_time is
  * set to false. For the leader's own change, `*first` may be lowered. */
-RK_CHECKED enum rk_code keep_older(struct node *n, struct change *c,
-				   rk_index *first, struct rk_error *err);
+[[nodiscard]] enum rk_code keep_older(struct node *n, struct change *c,
+				      rk_index *first, struct rk_error *err);
 
 /* For a dry run: continue its count of the entries before `first` that the
  * request would spare. RK_REJECTED: ask again in the next pass. The count may
  * end early, so that other changes need not wait; the client then goes on. */
-RK_CHECKED enum rk_code keep_older_count(struct node *n, struct change *c,
-					 rk_index first, struct rk_error *err);
+[[nodiscard]] enum rk_code keep_older_count(struct node *n, struct change *c,
+					    rk_index first,
+					    struct rk_error *err);
 
 #endif /* MEMBER_RETENTION_KEEP_OLDER_H */

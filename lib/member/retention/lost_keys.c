@@ -30,7 +30,7 @@ static struct damage
 find_damage(const struct node *n, rk_index first)
 {
 	uint64_t begin = history_beginning(machine_history(n->machine))->offset;
-	struct damage d = {.last = 0};
+	struct damage d = {};
 	size_t count, i;
 	const struct lost *lost = scrub_lost(n, &count);
 
@@ -52,13 +52,13 @@ static bool
 is_lost(struct node *n, rk_index index)
 {
 	const struct lost *lost = scrub_lost_at(n, index);
-	struct bytes text = {0};
+	struct bytes text = {};
 	struct rk_error ignored;
 	rk_index end;
 	bool is_damaged;
 
-	if (lost == NULL || (index > lost->first + 1 && index < lost->last))
-		return lost != NULL;
+	if (lost == nullptr || (index > lost->first + 1 && index < lost->last))
+		return lost != nullptr;
 	is_damaged = history_read(machine_history(n->machine), index, index + 1,
 				  1, &text, &end, &ignored) == RK_CORRUPT;
 	bytes_close(&text);
@@ -102,7 +102,7 @@ search_gap(const struct node *n, const struct keys *table, struct keys *names)
 	size_t count, at, i;
 	const struct lost *lost = scrub_lost(n, &count);
 	const uint8_t *newline;
-	struct bytes text = {0};
+	struct bytes text = {};
 	struct rk_error ignored;
 	struct line line;
 	uint64_t from;
@@ -116,7 +116,7 @@ search_gap(const struct node *n, const struct keys *table, struct keys *names)
 		text.len = 0;
 		history_salvage(h, from, sums_block_end(lost[i].to), &text);
 		for (at = 0; (newline = memchr(text.data + at, '\n',
-					       text.len - at)) != NULL;
+					       text.len - at)) != nullptr;
 		     at = (size_t)(newline + 1 - text.data)) {
 			if (line_scan(text.data + at, text.len - at, true,
 				      &line) &&
@@ -224,7 +224,7 @@ lost_keys_check(struct node *n, struct change *c, rk_index first,
 		struct rk_error *err)
 {
 	struct damage d = find_damage(n, first);
-	struct bytes *lost = &forget_spec_of(c)->lost, text = {0};
+	struct bytes *lost = &forget_spec_of(c)->lost, text = {};
 	enum rk_code rc = RK_OK;
 
 	n->forgetting->is_forced = false;
@@ -232,7 +232,7 @@ lost_keys_check(struct node *n, struct change *c, rk_index first,
 		lost->len = 0;
 	/* Without a table, keep_keys() waits. */
 	if (d.last == 0 || n->addresses.version < VERSION_KEYS ||
-	    key_table_with_gap(n) == NULL)
+	    key_table_with_gap(n) == nullptr)
 		return RK_OK;
 	/* Describe it only once, as that takes long. */
 	if (lost->len != 0)

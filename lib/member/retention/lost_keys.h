@@ -14,8 +14,9 @@
 
 /* Whether damage allows the change `c` to forget the entries before `first`;
  * RK_REJECTED if not. Call this in each pass, before anything is copied. */
-RK_CHECKED enum rk_code lost_keys_check(struct node *n, struct change *c,
-					rk_index first, struct rk_error *err);
+[[nodiscard]] enum rk_code lost_keys_check(struct node *n, struct change *c,
+					   rk_index first,
+					   struct rk_error *err);
 
 /* Whether the change that was just checked gives up this entry. */
 bool lost_keys_gives_up(struct node *n, rk_index index);

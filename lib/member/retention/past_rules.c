@@ -59,7 +59,7 @@ static uint64_t
 least_age_ms(const json_t *keep, const struct key_pattern *keys)
 {
 	json_t *all = json_object_get(keep, "rules");
-	struct keep_rules rules = {.count = 0};
+	struct keep_rules rules = {};
 	const struct keep_setting s = {&rules, number_of(keep, "age_ms"),
 				       number_of(keep, "size_bytes")};
 	struct rk_error ignored;
@@ -68,7 +68,7 @@ least_age_ms(const json_t *keep, const struct key_pattern *keys)
 
 	if (json_object_size(all) > LEN(rules.items))
 		return 0;
-	for (at = json_object_iter(all); at != NULL;
+	for (at = json_object_iter(all); at != nullptr;
 	     at = json_object_iter_next(all, at)) {
 		r = &rules.items[rules.count++];
 		if (key_pattern_read(&r->keys, json_object_iter_key(at),
@@ -104,11 +104,11 @@ load(struct node *n)
 {
 	const struct keys *keys = key_table_with_gap(n);
 	struct past_rules *p = &n->forgetting->past;
-	struct bytes text = {0};
+	struct bytes text = {};
 	struct key_entry entry;
 	struct rk_error ignored;
 
-	if (keys == NULL)
+	if (keys == nullptr)
 		return false;
 	if (!keys_find(keys, slice_of(PAST_RULES_KEY), &entry)) {
 		past_rules_close(n);
@@ -129,10 +129,10 @@ void
 past_rules_close(struct node *n)
 {
 	json_decref(n->forgetting->past.record);
-	n->forgetting->past = (struct past_rules){.index = 0};
+	n->forgetting->past = (struct past_rules){};
 }
 
-/* Oldest first; NULL: there is no record. */
+/* Oldest first; null: there is no record. */
 static json_t *
 settings_of(const struct node *n)
 {
@@ -149,7 +149,8 @@ past_rules_have_kept(struct node *n, const struct past_proof *proof)
 
 	if (!load(n))
 		return false;
-	for (i = 0; (item = json_array_get(settings_of(n), i)) != NULL; i++) {
+	for (i = 0; (item = json_array_get(settings_of(n), i)) != nullptr;
+	     i++) {
 		before = number_of(item, "before");
 		if (before != 0 && before <= proof->from)
 			continue;
@@ -177,8 +178,9 @@ is_outdated(struct node *n)
 	const json_t *list;
 	json_t *own;
 
-	if (keys == NULL || !keys_find(keys, slice_of(RK_KEPT_KEY), &ignored) ||
-	    !load(n) || p->is_own)
+	if (keys == nullptr ||
+	    !keys_find(keys, slice_of(RK_KEPT_KEY), &ignored) || !load(n) ||
+	    p->is_own)
 		return false;
 	list = settings_of(n);
 	own = encode_own(n);
@@ -201,7 +203,8 @@ next_settings(const struct node *n)
 	json_t *list = json_array(), *own = encode_own(n), *item;
 	size_t i;
 
-	for (i = 0; (item = json_array_get(settings_of(n), i)) != NULL; i++) {
+	for (i = 0; (item = json_array_get(settings_of(n), i)) != nullptr;
+	     i++) {
 		if (json_equal(json_object_get(item, "keep"), own))
 			continue;
 		item = json_deep_copy(item);
@@ -246,7 +249,7 @@ static bool
 write_record(struct node *n, bool is_requested)
 {
 	struct own_entry e = {.key = slice_of(PAST_RULES_KEY)};
-	struct bytes text = {0};
+	struct bytes text = {};
 	char why[256];
 	bool has_room;
 
@@ -269,13 +272,13 @@ past_rules_record(struct node *n, struct change *c, struct rk_error *err)
 {
 	if (!is_outdated(n))
 		return RK_OK;
-	if (!write_record(n, c->request != NULL)) {
+	if (!write_record(n, c->request != nullptr)) {
 		c->needs_time = false;
 		error_set(err, RK_REJECTED,
 			  "disk full: no room to record the setting keep");
 		return error_hint(err, "free some space");
 	}
-	if (c->request == NULL)
+	if (c->request == nullptr)
 		c->until_ms = n->now_ms + FORGET_OWN_MS;
 	error_set(err, RK_REJECTED, "still recording the setting keep");
 	return forget_defer(c, err);

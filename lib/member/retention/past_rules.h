@@ -32,8 +32,8 @@
 
 /* Whether the record ends with this leader's setting, so that the change `c`
  * may cut. RK_REJECTED: ask again in the next pass. */
-RK_CHECKED enum rk_code past_rules_record(struct node *n, struct change *c,
-					  struct rk_error *err);
+[[nodiscard]] enum rk_code past_rules_record(struct node *n, struct change *c,
+					     struct rk_error *err);
 
 /* As the leader, record the setting once all members have it. Cuts without a
  * record thus count as made under that setting. */

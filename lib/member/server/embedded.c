@@ -40,7 +40,7 @@ struct rk_server {
 };
 
 /* This thread runs a reactor, or is in the callback of a trace. */
-static _Thread_local bool is_inside;
+static thread_local bool is_inside;
 
 /* ---- the member's threads ---- */
 
@@ -106,7 +106,8 @@ report_ready(struct rk_server *s)
 	pthread_mutex_lock(&s->lock);
 	if (s->url[0] == '\0')
 		snprintf(s->url, sizeof s->url, "http%s%s",
-			 n->trust != NULL ? "s" : "", n->url + strlen("http"));
+			 n->trust != nullptr ? "s" : "",
+			 n->url + strlen("http"));
 	pthread_cond_broadcast(&s->changed);
 	pthread_mutex_unlock(&s->lock);
 }
@@ -123,7 +124,7 @@ run_once(struct rk_server *s, struct rk_error *err)
 		report_ready(s);
 		while (reactor_pass(r, -1))
 			atomic_store(&s->leads,
-				     r->node->repair == NULL &&
+				     r->node->repair == nullptr &&
 					     node_is_leader(r->node));
 		atomic_store(&s->leads, false);
 		again = reactor_restarts(r);
@@ -145,14 +146,14 @@ run(void *arg)
 		continue;
 	if (err.code && s->url[0] != '\0')
 		trace_line(&s->trace, TRACE_ERROR, "%s", err.text);
-	program_trace_to(s->options.machine, NULL);
+	program_trace_to(s->options.machine, nullptr);
 	pthread_mutex_lock(&s->lock);
 	s->has_ended = true;
 	s->end_error = err;
 	pthread_cond_broadcast(&s->changed);
 	pthread_mutex_unlock(&s->lock);
 	(void)eventfd_write(s->end_fd, 1);
-	return NULL;
+	return nullptr;
 }
 
 /* ---- the caller's threads ---- */
@@ -160,28 +161,28 @@ run(void *arg)
 static const char *
 keep(const char *text, char **copy)
 {
-	*copy = text != NULL ? mem_strdup(text) : NULL;
+	*copy = text != nullptr ? mem_strdup(text) : nullptr;
 	return *copy;
 }
 
 static void
 copy_member(struct rk_server *s, const struct rk_member *member)
 {
-	const char *dir = member->dir != NULL ? member->dir : "";
+	const char *dir = member->dir != nullptr ? member->dir : "";
 	char here[PATH_MAX];
 
 	s->member = *member;
 	/* The program may change its working directory later. */
-	s->dir =
-		*dir != '\0' && *dir != '/' && getcwd(here, sizeof here) != NULL
-			? path_join(here, dir)
-			: path_printf("%s", dir);
+	s->dir = *dir != '\0' && *dir != '/' &&
+				 getcwd(here, sizeof here) != nullptr
+			 ? path_join(here, dir)
+			 : path_printf("%s", dir);
 	s->member.dir = s->dir.text;
 	s->member.listen = keep(member->listen, &s->listen);
 	s->member.cluster = keep(member->cluster, &s->cluster);
 	s->member.join = keep(member->join, &s->join);
 	s->member.record = keep(member->record, &s->record);
-	if (member->settings != NULL)
+	if (member->settings != nullptr)
 		s->member.settings = s->settings =
 			settings_copy(member->settings);
 }
@@ -192,7 +193,7 @@ handle_new(const struct rk_member *member,
 {
 	struct rk_server *s = mem_alloc(1, sizeof *s);
 
-	if (options != NULL)
+	if (options != nullptr)
 		s->options = *options;
 	copy_member(s, member);
 	s->process = getpid();
@@ -200,7 +201,7 @@ handle_new(const struct rk_member *member,
 	s->trace = (struct trace){
 		.fd = -1,
 		.level = member->verbose ? TRACE_DEBUG : TRACE_INFO,
-		.receive = s->options.trace != NULL ? pass_trace : NULL,
+		.receive = s->options.trace != nullptr ? pass_trace : nullptr,
 		.user = s};
 	s->reactor = (struct reactor){
 		.start = {.member = &s->member,
@@ -210,9 +211,9 @@ handle_new(const struct rk_member *member,
 			  .must_stop = &s->must_stop},
 		.order_fd = -1,
 		.take_orders = take_orders};
-	pthread_mutex_init(&s->trace_lock, NULL);
-	pthread_mutex_init(&s->lock, NULL);
-	pthread_cond_init(&s->changed, NULL);
+	pthread_mutex_init(&s->trace_lock, nullptr);
+	pthread_mutex_init(&s->lock, nullptr);
+	pthread_cond_init(&s->changed, nullptr);
 	return s;
 }
 
@@ -256,7 +257,7 @@ launch(struct rk_server *s, struct rk_error *err)
 	pthread_mutex_unlock(&s->lock);
 	if (is_ready)
 		return RK_OK;
-	pthread_join(s->thread, NULL);
+	pthread_join(s->thread, nullptr);
 	*err = s->end_error;
 	return err->code;
 }
@@ -268,7 +269,7 @@ rk_member_start(const struct rk_member *member,
 {
 	struct rk_server *s = handle_new(member, options);
 
-	*out = NULL;
+	*out = nullptr;
 	if (launch(s, err)) {
 		handle_free(s);
 		return err->code;
@@ -338,13 +339,13 @@ rk_member_stop(struct rk_server *s, struct rk_error *err)
 {
 	enum rk_code rc;
 
-	if (s == NULL)
+	if (s == nullptr)
 		return RK_OK;
 	if (check_may_wait(s, err))
 		return err->code;
 	atomic_store(&s->must_stop, true);
 	(void)eventfd_write(s->reactor.order_fd, 1);
-	pthread_join(s->thread, NULL);
+	pthread_join(s->thread, nullptr);
 	rc = s->end_error.code;
 	if (rc)
 		*err = s->end_error;

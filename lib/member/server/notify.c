@@ -24,7 +24,7 @@ number_of(const char *name)
 	const char *text = getenv(name);
 	uint64_t value = 0;
 
-	if (text != NULL &&
+	if (text != nullptr &&
 	    !bytes_parse_u64(text, strlen(text), UINT64_MAX, &value))
 		return 0;
 	return value;
@@ -35,7 +35,7 @@ notify_watchdog_ms(void)
 {
 	uint64_t period_us = number_of("WATCHDOG_USEC");
 
-	if (period_us == 0 || (getenv("WATCHDOG_PID") != NULL &&
+	if (period_us == 0 || (getenv("WATCHDOG_PID") != nullptr &&
 			       number_of("WATCHDOG_PID") != (uint64_t)getpid()))
 		return 0;
 	/* Half of the period, as sd_watchdog_enabled(3) recommends. */
@@ -76,10 +76,10 @@ static bool
 bytes_moved(uint64_t *in, uint64_t *out)
 {
 	FILE *f = fopen("/proc/self/io", "re");
-	bool ok = f != NULL &&
+	bool ok = f != nullptr &&
 		  fscanf(f, "rchar: %" SCNu64 " wchar: %" SCNu64, in, out) == 2;
 
-	if (f != NULL)
+	if (f != nullptr)
 		fclose(f);
 	return ok;
 }
@@ -96,14 +96,14 @@ directory_bytes(const char *dir, const char *name, bool sum)
 
 	snprintf(path, sizeof path, "%s/%s", dir, name);
 	d = opendir(path);
-	while (d != NULL && (item = readdir(d)) != NULL) {
+	while (d != nullptr && (item = readdir(d)) != nullptr) {
 		if (fstatat(dirfd(d), item->d_name, &s, 0) < 0 ||
 		    !S_ISREG(s.st_mode))
 			continue;
 		size = (uint64_t)s.st_size;
 		bytes = sum ? bytes + size : size > bytes ? size : bytes;
 	}
-	if (d != NULL)
+	if (d != nullptr)
 		closedir(d);
 	return bytes;
 }
@@ -165,7 +165,7 @@ work(void *arg)
 		pthread_cond_timedwait(&m->wake, &m->lock, &until);
 	}
 	pthread_mutex_unlock(&m->lock);
-	return NULL;
+	return nullptr;
 }
 
 struct more_time *
@@ -176,19 +176,19 @@ notify_more_time_begin(const char *dir, uint64_t every_ms)
 	struct rk_error ignored;
 	uint64_t out = 0;
 
-	if (getenv("NOTIFY_SOCKET") == NULL)
-		return NULL;
+	if (getenv("NOTIFY_SOCKET") == nullptr)
+		return nullptr;
 	m = mem_alloc(1, sizeof *m);
-	m->is_start = dir != NULL;
+	m->is_start = dir != nullptr;
 	m->every_ms = every_ms;
 	m->began_ms = clock_now_ms();
-	if (dir != NULL) {
+	if (dir != nullptr) {
 		m->most_bytes = directory_bytes(dir, "log", true) +
 				directory_bytes(dir, "snapshot", false);
 		(void)bytes_moved(&m->read_bytes, &out);
 		m->moved_bytes = m->read_bytes + out;
 	}
-	pthread_mutex_init(&m->lock, NULL);
+	pthread_mutex_init(&m->lock, nullptr);
 	pthread_condattr_init(&monotonic);
 	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
 	pthread_cond_init(&m->wake, &monotonic);
@@ -196,19 +196,19 @@ notify_more_time_begin(const char *dir, uint64_t every_ms)
 	if (thread_start(&m->thread, work, m, &ignored) == RK_OK)
 		return m;
 	mem_free(m); /* Continue without asking for more time. */
-	return NULL;
+	return nullptr;
 }
 
 void
 notify_more_time_end(struct more_time *m)
 {
-	if (m == NULL)
+	if (m == nullptr)
 		return;
 	pthread_mutex_lock(&m->lock);
 	m->is_over = true;
 	pthread_cond_signal(&m->wake);
 	pthread_mutex_unlock(&m->lock);
-	pthread_join(m->thread, NULL);
+	pthread_join(m->thread, nullptr);
 	pthread_cond_destroy(&m->wake);
 	pthread_mutex_destroy(&m->lock);
 	mem_free(m);

@@ -18,10 +18,10 @@ uint64_t notify_watchdog_ms(void);
 struct more_time;
 
 /* Begin to ask. For a start, `dir` is the data directory: ask as long as this
- * process reads or writes. For a stop, `dir` is NULL: ask for up to ten
- * minutes, as the progress of a sync cannot be seen. Returns NULL if there is
+ * process reads or writes. For a stop, `dir` is null: ask for up to ten
+ * minutes, as the progress of a sync cannot be seen. Returns null if there is
  * no service manager. */
 struct more_time *notify_more_time_begin(const char *dir, uint64_t every_ms);
-void notify_more_time_end(struct more_time *m); /* `m` may be NULL. */
+void notify_more_time_end(struct more_time *m); /* `m` may be null. */
 
 #endif /* MEMBER_SERVER_NOTIFY_H */

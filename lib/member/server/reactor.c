@@ -45,14 +45,14 @@ static enum rk_code
 check_call(const struct rk_member *member, const struct rk_machine *machine,
 	   struct rk_error *err)
 {
-	if (member->dir == NULL || *member->dir == '\0')
+	if (member->dir == nullptr || *member->dir == '\0')
 		return error_set(err, RK_USAGE, "a member needs a directory");
 	if (member->id == 0 || member->id > LIMIT_NUMBER)
 		return error_set(err, RK_USAGE,
 				 "a member's id is a number from 1 to %" PRIu64,
 				 LIMIT_NUMBER);
-	if (machine != NULL &&
-	    (machine->begin == NULL || machine->apply == NULL))
+	if (machine != nullptr &&
+	    (machine->begin == nullptr || machine->apply == nullptr))
 		return error_set(err, RK_USAGE,
 				 "a machine needs `begin' and `apply'");
 	return program_check(machine, err);
@@ -108,7 +108,7 @@ reactor_announce(struct reactor *r)
 
 	if (r->ready_fd <= 0)
 		return;
-	if (r->node != NULL) {
+	if (r->node != nullptr) {
 		len = snprintf(line, sizeof line, "ready %s\n", r->node->url);
 		/* Ignore errors: the reader may have ended, but the member
 		 * keeps running. */
@@ -193,7 +193,7 @@ bool
 reactor_pass(struct reactor *r, int most_ms)
 {
 	struct node *n = r->node;
-	bool has_core = n->repair == NULL;
+	bool has_core = n->repair == nullptr;
 	struct poller_event ready[8];
 	uint64_t us;
 	int count;
@@ -227,7 +227,7 @@ reactor_stop(struct reactor *r)
 	struct event ev = {.type = EVENT_TRANSFER};
 	struct node *n = r->node;
 
-	if (r->stop_ms != 0 || n->repair != NULL) {
+	if (r->stop_ms != 0 || n->repair != nullptr) {
 		r->stop_now = true;
 		return;
 	}
@@ -238,7 +238,7 @@ reactor_stop(struct reactor *r)
 	proposals_tick(n);
 	ev.as.transfer_to = space_successor(n);
 	if (node_is_leader(n))
-		node_step(n, &ev, NULL);
+		node_step(n, &ev, nullptr);
 }
 
 bool
@@ -246,7 +246,7 @@ reactor_restarts(const struct reactor *r)
 {
 	const struct node *n = r->node;
 
-	if (n->repair != NULL)
+	if (n->repair != nullptr)
 		return !n->ending.fatal.code && !r->stop_now;
 	return n->ending.is_repairable && r->stop_ms == 0;
 }
@@ -256,7 +256,7 @@ reactor_finish(struct reactor *r, struct rk_error *err)
 {
 	struct node *n = r->node;
 
-	if (n->repair == NULL) {
+	if (n->repair == nullptr) {
 		server_stop(n);
 		inbound_run(n->in);
 		if (!n->ending.fatal.code) {
@@ -277,7 +277,7 @@ void
 reactor_close(struct reactor *r)
 {
 	server_close(r->node);
-	r->node = NULL;
+	r->node = nullptr;
 	if (r->poller >= 0)
 		close(r->poller);
 	if (r->start.event_fd >= 0)

@@ -26,7 +26,7 @@ struct reactor {
 	 * member has no core. */
 	void (*take_orders)(struct reactor *r);
 
-	struct node *node; /* NULL: not open. */
+	struct node *node; /* Null: not open. */
 	int poller;
 	int ready_fd;     /* 0 or less: none, or closed. */
 	uint64_t stop_ms; /* When to end at the latest; 0: not stopping. */
@@ -34,10 +34,12 @@ struct reactor {
 };
 
 /* Check the caller's arguments, and take over its `ready_fd`. */
-RK_CHECKED enum rk_code reactor_init(struct reactor *r, struct rk_error *err);
+[[nodiscard]] enum rk_code reactor_init(struct reactor *r,
+					struct rk_error *err);
 
 /* Read the directory and listen. Call reactor_close() even after an error. */
-RK_CHECKED enum rk_code reactor_open(struct reactor *r, struct rk_error *err);
+[[nodiscard]] enum rk_code reactor_open(struct reactor *r,
+					struct rk_error *err);
 
 /* Close `ready_fd`. If the member is open, write its address there first. */
 void reactor_announce(struct reactor *r);
@@ -54,7 +56,8 @@ void reactor_stop(struct reactor *r);
 bool reactor_restarts(const struct reactor *r);
 
 /* Answer the requests that are still held. Returns why the member has ended. */
-RK_CHECKED enum rk_code reactor_finish(struct reactor *r, struct rk_error *err);
+[[nodiscard]] enum rk_code reactor_finish(struct reactor *r,
+					  struct rk_error *err);
 
 void reactor_close(struct reactor *r);
 

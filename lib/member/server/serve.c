@@ -37,7 +37,7 @@
 
 struct service {
 	struct reactor reactor; /* Must be first. Its orders are signals. */
-	struct settings_lines *file; /* As it was at the start; or NULL. */
+	struct settings_lines *file; /* As it was at the start; or null. */
 	struct trace trace;
 	sigset_t old_mask;
 	/* For the service manager's watchdog; 0: none. */
@@ -84,20 +84,20 @@ signals_unblock(const sigset_t *old_mask)
 	sigset_t set = *old_mask;
 
 	sigaddset(&set, SIGPIPE);
-	pthread_sigmask(SIG_SETMASK, &set, NULL);
+	pthread_sigmask(SIG_SETMASK, &set, nullptr);
 }
 
 /* Discard a pending SIGPIPE, and restore `old_mask`. */
 static void
 signals_restore(const sigset_t *old_mask)
 {
-	const struct timespec at_once = {.tv_sec = 0};
+	const struct timespec at_once = {};
 	sigset_t set;
 
 	sigemptyset(&set);
 	sigaddset(&set, SIGPIPE);
-	(void)sigtimedwait(&set, NULL, &at_once);
-	pthread_sigmask(SIG_SETMASK, old_mask, NULL);
+	(void)sigtimedwait(&set, nullptr, &at_once);
+	pthread_sigmask(SIG_SETMASK, old_mask, nullptr);
 }
 
 static void
@@ -111,7 +111,7 @@ take_signals(struct reactor *r)
 
 	while (read(r->order_fd, &info, sizeof info) == (ssize_t)sizeof info) {
 		if (info.ssi_signo == SIGUSR1) {
-			if (n->repair == NULL)
+			if (n->repair == nullptr)
 				snapshot_wanted(n);
 		} else if (info.ssi_signo == SIGHUP) {
 			reloads = true;
@@ -152,7 +152,7 @@ has_terminal(void)
 {
 	const char *term = getenv("TERM");
 
-	return isatty(STDERR_FILENO) && term != NULL && *term != '\0' &&
+	return isatty(STDERR_FILENO) && term != nullptr && *term != '\0' &&
 	       strcmp(term, "dumb") != 0;
 }
 
@@ -270,12 +270,12 @@ serve_once(struct service *s, bool *again, struct rk_error *err)
 	enum rk_code rc = reactor_open(r, err);
 
 	notify_more_time_end(more);
-	more = NULL;
+	more = nullptr;
 	*again = false;
 	if (!rc) {
 		notify_ready(s);
 		reactor_announce(r);
-		s->show_ms = s->trace.erases && r->node->repair == NULL
+		s->show_ms = s->trace.erases && r->node->repair == nullptr
 				     ? clock_now_ms()
 				     : 0;
 		while (reactor_pass(r, notify_timeout_ms(s))) {
@@ -288,7 +288,7 @@ serve_once(struct service *s, bool *again, struct rk_error *err)
 		*again = reactor_restarts(r);
 		if (r->stop_ms == 0 && !*again)
 			notify_send("STOPPING=1\nSTATUS=Stopping");
-		more = notify_more_time_begin(NULL, MORE_TIME_MS);
+		more = notify_more_time_begin(nullptr, MORE_TIME_MS);
 		/* Closing waits for the disk, which may hang. From here on,
 		 * another signal ends the process at once. */
 		if (!*again)
@@ -338,8 +338,8 @@ serve(const struct rk_member *member, bool new_cluster,
 			    .take_orders = take_signals},
 		.trace = {.fd = STDERR_FILENO,
 			  .level = member->verbose ? TRACE_DEBUG : TRACE_INFO,
-			  .name = member->program != NULL ? member->program
-							  : "raft-node",
+			  .name = member->program != nullptr ? member->program
+							     : "raft-node",
 			  .erases = has_terminal(),
 			  .wait_ms = TRACE_WAIT_MS},
 		.file = settings_lines_new(member->settings),
@@ -371,13 +371,13 @@ serve(const struct rk_member *member, bool new_cluster,
 enum rk_code
 rk_serve(const struct rk_member *member, struct rk_error *err)
 {
-	return serve(member, false, NULL, err);
+	return serve(member, false, nullptr, err);
 }
 
 enum rk_code
 rk_serve_new_cluster(const struct rk_member *member, struct rk_error *err)
 {
-	return serve(member, true, NULL, err);
+	return serve(member, true, nullptr, err);
 }
 
 enum rk_code

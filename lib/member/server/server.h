@@ -42,38 +42,38 @@ struct server_start {
 	/* Writer and janitor write to it when they have finished something. */
 	int event_fd;
 	uint64_t segment_bytes; /* Of the log; 0: SEGMENT_BYTES_DEFAULT. */
-	const struct rk_machine *machine; /* NULL: only the log. */
-	/* Another thread sets it to stop the member. NULL: signals do that. */
+	const struct rk_machine *machine; /* Null: only the log. */
+	/* Another thread sets it to stop the member. Null: signals do that. */
 	const atomic_bool *must_stop;
 	bool raises_limits;      /* It may raise the limit of open files. */
 	uint16_t port;           /* To use in place of port 0; or 0. */
 	struct repair_need need; /* Of the repair before this start. */
-	/* Set if the start fails as the certificate is not valid yet; or NULL.
+	/* Set if the start fails as the certificate is not valid yet; or null.
 	 */
 	bool *is_early;
 };
-RK_CHECKED enum rk_code server_open(const struct server_start *start,
-				    struct node **node, struct rk_error *err);
+[[nodiscard]] enum rk_code server_open(const struct server_start *start,
+				       struct node **node,
+				       struct rk_error *err);
 /* Answer the requests that are still held. No pass may follow. */
 void server_stop(struct node *n);
 void server_close(struct node *n);
 
 /* Set all parts of `n` that depend on the data directory. */
-RK_CHECKED enum rk_code server_recover(struct node *n,
-				       const struct server_start *how,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code server_recover(struct node *n,
+					  const struct server_start *how,
+					  struct rk_error *err);
 
 /* Find out whether other hosts can reach a member that is alone in its list,
  * where it has the address `listed`. This opens no port. */
-RK_CHECKED enum rk_code listen_is_public(const struct node *n,
-					 const struct rk_member *member,
-					 const char *listed, bool *is_reachable,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code
+listen_is_public(const struct node *n, const struct rk_member *member,
+		 const char *listed, bool *is_reachable, struct rk_error *err);
 
 /* Open the member's port: set n->in and n->url. */
-RK_CHECKED enum rk_code listen_open(struct node *n,
-				    const struct server_start *how,
-				    struct rk_error *err);
+[[nodiscard]] enum rk_code listen_open(struct node *n,
+				       const struct server_start *how,
+				       struct rk_error *err);
 
 /* Also serve the users of this host on a socket. */
 void local_open(struct node *n, const struct server_start *how);

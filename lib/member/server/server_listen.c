@@ -61,8 +61,8 @@ split_address(const char *text, char host[LIMIT_URL_BYTES], uint16_t *port,
 	char url[LIMIT_URL_BYTES];
 	bool ok = *text != ':' && url_complete(text, strlen(text), url);
 	const char *start = url + strlen("http://");
-	const char *colon = ok ? strrchr(start, ':') : NULL;
-	size_t len = colon != NULL ? (size_t)(colon - start) : 0;
+	const char *colon = ok ? strrchr(start, ':') : nullptr;
+	size_t len = colon != nullptr ? (size_t)(colon - start) : 0;
 	uint64_t number = 0;
 
 	if (len > 2 && start[0] == '[' && start[len - 1] == ']') {
@@ -99,7 +99,7 @@ static bool
 as_text(const struct sockaddr *address, socklen_t len,
 	char host[LIMIT_URL_BYTES])
 {
-	return getnameinfo(address, len, host, LIMIT_URL_BYTES, NULL, 0,
+	return getnameinfo(address, len, host, LIMIT_URL_BYTES, nullptr, 0,
 			   NI_NUMERICHOST) == 0;
 }
 
@@ -109,7 +109,7 @@ is_known_outside(const struct addrinfo *all)
 {
 	char number[LIMIT_URL_BYTES];
 
-	for (; all != NULL; all = all->ai_next) {
+	for (; all != nullptr; all = all->ai_next) {
 		if (as_text(all->ai_addr, all->ai_addrlen, number) &&
 		    !is_loopback(number))
 			return true;
@@ -127,7 +127,7 @@ add_addresses(struct endpoint *endpoints, size_t *count, struct rk_error *err)
 	const struct endpoint named = endpoints[*count];
 	struct addrinfo *found, *a;
 	bool is_outside;
-	int failure = getaddrinfo(named.host, NULL, &hints, &found);
+	int failure = getaddrinfo(named.host, nullptr, &hints, &found);
 
 	if (failure != 0)
 		/* A name server may answer later: only a name that is
@@ -137,12 +137,13 @@ add_addresses(struct endpoint *endpoints, size_t *count, struct rk_error *err)
 				 "cannot listen on %s: %s", named.host,
 				 gai_strerror(failure));
 	is_outside = is_known_outside(found);
-	for (a = found; a != NULL && *count < ENDPOINTS_MOST; a = a->ai_next) {
+	for (a = found; a != nullptr && *count < ENDPOINTS_MOST;
+	     a = a->ai_next) {
 		struct endpoint *p = &endpoints[*count];
 
 		*p = named;
 		if (as_text(a->ai_addr, a->ai_addrlen, p->number) &&
-		    strchr(p->number, '%') == NULL &&
+		    strchr(p->number, '%') == nullptr &&
 		    (!is_outside || !is_loopback(p->number)))
 			++*count;
 	}
@@ -213,7 +214,7 @@ read_endpoints(const char *list, struct endpoint endpoints[ENDPOINTS_MOST],
 	struct slice part;
 
 	*count = 0;
-	while (list != NULL) {
+	while (list != nullptr) {
 		list = bytes_list_part(list, &part);
 		if (*count == ENDPOINTS_MOST)
 			return error_set(err, RK_USAGE,
@@ -262,7 +263,7 @@ is_public(const struct ifaddrs *i)
 	struct sockaddr_in v4;
 	struct sockaddr_in6 v6;
 
-	if (i->ifa_addr == NULL || (i->ifa_flags & IFF_UP) == 0)
+	if (i->ifa_addr == nullptr || (i->ifa_flags & IFF_UP) == 0)
 		return false;
 	if (i->ifa_addr->sa_family == AF_INET) {
 		memcpy(&v4, i->ifa_addr, sizeof v4);
@@ -281,7 +282,7 @@ first_of(const struct ifaddrs *i, int family, char host[LIMIT_URL_BYTES])
 	socklen_t len = family == AF_INET ? sizeof(struct sockaddr_in)
 					  : sizeof(struct sockaddr_in6);
 
-	for (; i != NULL; i = i->ifa_next) {
+	for (; i != nullptr; i = i->ifa_next) {
 		if (is_public(i) && i->ifa_addr->sa_family == family)
 			return as_text(i->ifa_addr, len, host);
 	}
@@ -289,12 +290,12 @@ first_of(const struct ifaddrs *i, int family, char host[LIMIT_URL_BYTES])
 }
 
 /* The address from which this machine reaches the host `other`; or, if that is
- * NULL or not known, its first address that is not loopback; or localhost. */
+ * null or not known, its first address that is not loopback; or localhost. */
 static void
 own_host(const char *other, char host[LIMIT_URL_BYTES])
 {
 	struct ifaddrs *all;
-	bool ok = other != NULL && source_address(other, host);
+	bool ok = other != nullptr && source_address(other, host);
 
 	if (!ok && !getifaddrs(&all)) {
 		ok = first_of(all, AF_INET, host) ||
@@ -312,7 +313,7 @@ check_exposure(const struct node *n, const struct rk_member *member,
 	       const struct endpoint *p, struct rk_error *err)
 {
 	if (is_private(p) ||
-	    (n->trust != NULL &&
+	    (n->trust != nullptr &&
 	     (!member->insecure || n->settings.require_tls != 0)))
 		return RK_OK;
 	if (!member->insecure) {
@@ -325,10 +326,11 @@ check_exposure(const struct node *n, const struct rk_member *member,
 				  "--insecure, in a network that you trust");
 	}
 	trace_line(n->trace, TRACE_WARNING,
-		   n->trust != NULL ? "answering clear text on %s, too, until "
-				      "--require-tls"
-				    : "listening on %s without encryption or "
-				      "authentication",
+		   n->trust != nullptr
+			   ? "answering clear text on %s, too, until "
+			     "--require-tls"
+			   : "listening on %s without encryption or "
+			     "authentication",
 		   p->host);
 	return RK_OK;
 }
@@ -397,24 +399,24 @@ public_host(const struct rk_member *member, const char *own,
 		return;
 	if (own[0] != '\0' && !is_any(own))
 		snprintf(host, LIMIT_URL_BYTES, "%s", own);
-	else if (member->join != NULL &&
+	else if (member->join != nullptr &&
 		 split_address(member->join, other, &port, &ignored) == RK_OK)
 		own_host(other, host);
 	else
-		own_host(NULL, host);
+		own_host(nullptr, host);
 }
 
-/* This member's address in --cluster or in the log; NULL: there is none yet. */
+/* This member's address in --cluster or in the log; null: there is none yet. */
 static const char *
 listed_url(const struct node *n, const struct rk_member *member)
 {
 	const char *url = bootstrap_own_url(n);
 
-	if (url == NULL)
+	if (url == nullptr)
 		url = members_own_url(n);
-	if (url != NULL && member->cluster == NULL &&
+	if (url != nullptr && member->cluster == nullptr &&
 	    strcmp(url, BOOTSTRAP_URL) == 0)
-		return NULL;
+		return nullptr;
 	return url;
 }
 
@@ -425,7 +427,8 @@ add_host(struct bytes *names, const char *url)
 	struct rk_error ignored;
 	uint16_t port;
 
-	if (url != NULL && split_address(url, host, &port, &ignored) == RK_OK)
+	if (url != nullptr &&
+	    split_address(url, host, &port, &ignored) == RK_OK)
 		bytes_printf(names, "%s,", host);
 }
 
@@ -451,7 +454,7 @@ static enum rk_code
 open_endpoints(struct node *n, struct endpoint *endpoints, size_t count,
 	       const struct server_start *how, struct rk_error *err)
 {
-	struct bytes names = {0};
+	struct bytes names = {};
 	enum rk_code rc;
 	size_t i;
 	struct inbound_settings settings = {
@@ -463,10 +466,10 @@ open_endpoints(struct node *n, struct endpoint *endpoints, size_t count,
 		.body_deadline_ms = BODY_DEADLINE_MS,
 		.trust = n->trust,
 		.clear_text = n->settings.require_tls != 0 ? CLEAR_TEXT_NONE
-			      : how->member->insecure      ? CLEAR_TEXT_ALL
+			      : how->member->insecure ? CLEAR_TEXT_ALL
 						      : CLEAR_TEXT_LOOPBACK,
 		.local_users = (enum who_scope)n->settings.local_users,
-		.budget = n->repair == NULL ? &n->budget : NULL,
+		.budget = n->repair == nullptr ? &n->budget : nullptr,
 		.trace = n->trace,
 		.context = n,
 		.handle = api_handle,
@@ -476,9 +479,9 @@ open_endpoints(struct node *n, struct endpoint *endpoints, size_t count,
 		.allow = api_allow,
 	};
 
-	if (n->repair != NULL) {
+	if (n->repair != nullptr) {
 		settings.handle = api_handle_in_repair;
-		settings.gone = NULL;
+		settings.gone = nullptr;
 	}
 	list_names(n, endpoints, count, &names);
 	settings.allowed_hosts = (const char *)names.data;
@@ -528,7 +531,7 @@ port_of(const char *url)
 	struct rk_error ignored;
 	uint16_t port;
 
-	if (url == NULL || split_address(url, host, &port, &ignored))
+	if (url == nullptr || split_address(url, host, &port, &ignored))
 		return 0;
 	return port;
 }
@@ -541,25 +544,25 @@ warn_if_moved(const struct node *n, const struct rk_member *member,
 {
 	const char *home = listed, *where = "the configuration";
 	unsigned port = inbound_port(n->in);
-	struct addresses addresses = {.count = 0};
+	struct addresses addresses = {};
 	struct configuration given;
 	struct rk_error ignored;
 
-	if (member->cluster != NULL &&
+	if (member->cluster != nullptr &&
 	    !members_parse(member->cluster, &given, &addresses, &ignored)) {
 		home = addresses_find(&addresses, member->id);
 		where = "--members";
 		port = port_of(listed);
 	}
-	if (home == NULL || port_of(home) == port ||
+	if (home == nullptr || port_of(home) == port ||
 	    n->settings.advertise[0] != '\0' ||
-	    (member->listen != NULL && port == inbound_port(n->in)))
+	    (member->listen != nullptr && port == inbound_port(n->in)))
 		return;
 	trace_line(n->trace, TRACE_WARNING,
 		   "this member has port %u in %s, but %s port %u, and stays "
 		   "there; to return, start it with -l %s --advertise=%s",
 		   port_of(home), where,
-		   member->listen != NULL ? "announces" : "listens on", port,
+		   member->listen != nullptr ? "announces" : "listens on", port,
 		   home + strlen("http://"), home + strlen("http://"));
 }
 
@@ -571,9 +574,9 @@ listen_open(struct node *n, const struct server_start *how,
 	const char *advertised = n->settings.advertise;
 	const char *listed = listed_url(n, member);
 	const char *known = advertised[0] != '\0' ? advertised : listed;
-	const char *address = member->listen != NULL    ? member->listen
-			      : member->cluster != NULL ? listed
-							: "127.0.0.1:7400";
+	const char *address = member->listen != nullptr    ? member->listen
+			      : member->cluster != nullptr ? listed
+							   : "127.0.0.1:7400";
 	char host[LIMIT_URL_BYTES], own[LIMIT_URL_BYTES] = "";
 	struct endpoint endpoints[ENDPOINTS_MOST];
 	uint16_t own_port;
@@ -588,7 +591,7 @@ listen_open(struct node *n, const struct server_start *how,
 				 own);
 
 	if (read_endpoints(address, endpoints, &count, err) ||
-	    (known != NULL && split_address(known, own, &own_port, err)))
+	    (known != nullptr && split_address(known, own, &own_port, err)))
 		return err->code;
 	for (i = 0; i < count; i++) {
 		if (check_exposure(n, member, &endpoints[i], err))
@@ -603,13 +606,13 @@ listen_open(struct node *n, const struct server_start *how,
 	memcpy(host, endpoints[0].host, sizeof host);
 	public_host(member, own, host);
 	snprintf(n->url, sizeof n->url,
-		 strchr(host, ':') != NULL ? "http://[%.200s]:%u"
-					   : "http://%.200s:%u",
+		 strchr(host, ':') != nullptr ? "http://[%.200s]:%u"
+					      : "http://%.200s:%u",
 		 host, (unsigned)inbound_port(n->in));
-	if (member->cluster != NULL || advertised[0] != '\0')
+	if (member->cluster != nullptr || advertised[0] != '\0')
 		snprintf(n->url, sizeof n->url, "%s", known);
-	if (member->cluster == NULL || advertised[0] != '\0' ||
-	    bootstrap_own_url(n) != NULL)
+	if (member->cluster == nullptr || advertised[0] != '\0' ||
+	    bootstrap_own_url(n) != nullptr)
 		bootstrap_announce(n);
 	trace_line(n->trace, TRACE_INFO, "listening on %s",
 		   node_show_url(n, n->url).text);
@@ -638,14 +641,14 @@ listen_is_public(const struct node *n, const struct rk_member *member,
 	struct endpoint endpoints[ENDPOINTS_MOST];
 	size_t count;
 
-	if (read_endpoints(member->listen != NULL ? member->listen : listed,
+	if (read_endpoints(member->listen != nullptr ? member->listen : listed,
 			   endpoints, &count, err))
 		return err->code;
 	*is_reachable = !is_private(endpoints) ||
 			names_other_host(n->settings.advertise) ||
-			(member->listen != NULL && names_other_host(listed));
+			(member->listen != nullptr && names_other_host(listed));
 	/* This refusal comes first, as --new-cluster would not end it. */
-	if (n->trust == NULL && !member->insecure)
+	if (n->trust == nullptr && !member->insecure)
 		return check_exposure(n, member, endpoints, err);
 	return RK_OK;
 }

@@ -21,13 +21,13 @@ choose_dir(const struct node *n, const struct server_start *how)
 	const char *dir = n->settings.socket_dir;
 	struct stat st;
 
-	if (n->trust == NULL || strcasecmp(dir, "no") == 0 ||
+	if (n->trust == nullptr || strcasecmp(dir, "no") == 0 ||
 	    strcasecmp(dir, "off") == 0)
 		return "";
 	if (strcasecmp(dir, "auto") != 0)
 		return dir;
 	dir = socket_dir_default();
-	if (how->must_stop != NULL || dir[0] == '\0')
+	if (how->must_stop != nullptr || dir[0] == '\0')
 		return "";
 	if (stat(dir, &st) == 0 && st.st_uid == geteuid())
 		return dir;
@@ -61,7 +61,8 @@ local_open(struct node *n, const struct server_start *how)
 {
 	const struct socket_owner owner = {n->self.id, n->self.cluster, n->url,
 					   n->dir};
-	const bool is_open = n->trust != NULL && n->settings.require_tls == 0;
+	const bool is_open =
+		n->trust != nullptr && n->settings.require_tls == 0;
 	const char *dir = choose_dir(n, how);
 	struct rk_error err;
 

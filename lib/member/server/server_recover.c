@@ -73,7 +73,7 @@ derive_cluster(const struct node *n, const struct recovery *r,
 	       const struct addresses *addresses, struct identity *wanted,
 	       struct rk_error *err)
 {
-	struct identity there = {.node = 0};
+	struct identity there = {};
 	enum rk_code rc;
 
 	rc = identity_read(r->member->dir, &there, err);
@@ -96,15 +96,15 @@ check_new_cluster(const struct recovery *r, size_t count, struct rk_error *err)
 {
 	const struct rk_member *member = r->member;
 
-	if (!r->new_cluster || (member->join == NULL && count == 1))
+	if (!r->new_cluster || (member->join == nullptr && count == 1))
 		return RK_OK;
 	error_set(err, RK_USAGE,
 		  "--new-cluster is for a member that begins a cluster alone, "
 		  "without %s",
-		  member->join != NULL ? "--join"
-				       : "others in --cluster or --members");
+		  member->join != nullptr ? "--join"
+					  : "others in --cluster or --members");
 	return error_hint(err, "%s",
-			  member->join != NULL
+			  member->join != nullptr
 				  ? "--join never begins one"
 				  : "those of --members begin one by "
 				    "themselves, once all are up");
@@ -124,12 +124,12 @@ open_identity(struct node *n, struct recovery *r,
 	bool is_forgotten;
 	enum rk_code rc = RK_OK;
 
-	if (r->member->join == NULL)
+	if (r->member->join == nullptr)
 		rc = derive_cluster(n, r, addresses, wanted, err);
 	if (!rc)
 		rc = identity_open(dir, wanted, &n->identity, &r->created,
 				   &n->passes->lock_fd, err);
-	if (rc != RK_USAGE || r->member->join != NULL)
+	if (rc != RK_USAGE || r->member->join != nullptr)
 		return rc;
 	if (bootstrap_reset_unused(dir, &is_forgotten, &why))
 		return rc;
@@ -184,7 +184,7 @@ check_first_members(const struct node *n, const struct recovery *r,
 	struct identity there;
 	struct rk_error ignored;
 
-	if (n->settings.witness == 0 || r->member->join != NULL ||
+	if (n->settings.witness == 0 || r->member->join != nullptr ||
 	    r->initial.voters.count >= 3 ||
 	    identity_read(n->dir, &there, &ignored) != RK_ABSENT)
 		return RK_OK;
@@ -200,19 +200,19 @@ read_members(struct node *n, struct recovery *r, struct rk_error *err)
 	struct identity wanted = {.format = STORE_FORMAT,
 				  .node = m->id,
 				  .witness = n->settings.witness != 0};
-	struct addresses addresses = {.count = 0};
+	struct addresses addresses = {};
 
-	if (m->cluster != NULL) {
+	if (m->cluster != nullptr) {
 		if (members_parse(m->cluster, &r->initial, &addresses, err))
 			return error_wrap(err, "--members or --cluster");
-		if (addresses_find(&addresses, m->id) == NULL)
+		if (addresses_find(&addresses, m->id) == nullptr)
 			return error_set(err, RK_USAGE,
 					 "--members does not name member "
 					 "%" PRIu64 ", which this is",
 					 m->id);
 		if (check_new_cluster(r, r->initial.voters.count, err))
 			return err->code;
-	} else if (m->join != NULL) {
+	} else if (m->join != nullptr) {
 		wanted.joined = true;
 		if (check_new_cluster(r, 0, err) ||
 		    join_begin(n, m, &r->initial, &addresses, wanted.cluster,
@@ -223,7 +223,7 @@ read_members(struct node *n, struct recovery *r, struct rk_error *err)
 	}
 	members_push(n, 0, &addresses);
 	if (check_first_members(n, r, err) ||
-	    (m->join == NULL && r->initial.voters.count == 1 &&
+	    (m->join == nullptr && r->initial.voters.count == 1 &&
 	     listen_is_public(n, m, addresses_find(&addresses, m->id),
 			      &r->needs_new_cluster, err)) ||
 	    open_identity(n, r, &addresses, &wanted, err))
@@ -242,7 +242,7 @@ read_members(struct node *n, struct recovery *r, struct rk_error *err)
 			   "snapshots and forgetting fail; move the directory",
 			   n->dir);
 	keep_compare_start(n, m->settings);
-	if (r->is_relisted && m->cluster != NULL)
+	if (r->is_relisted && m->cluster != nullptr)
 		bootstrap_use_list(n, &addresses);
 	return RK_OK;
 }
@@ -348,7 +348,7 @@ take_members(struct node *n, struct recovery *r, struct rk_error *err)
 	 * members from --join, as the addresses came from there. */
 	if (r->snapshot.meta.last.index != 0 &&
 	    r->snapshot.meta.configuration.index == 0 && n->identity.joined &&
-	    r->member->join != NULL) {
+	    r->member->join != nullptr) {
 		r->snapshot.meta.configuration.configuration = r->initial;
 		return RK_OK;
 	}
@@ -370,7 +370,7 @@ static enum rk_code
 read_configurations(struct node *n, struct recovery *r, struct rk_error *err)
 {
 	rk_index known = r->snapshot.meta.configuration.index;
-	struct bytes text = {0}, data = {0};
+	struct bytes text = {}, data = {};
 	struct addresses addresses;
 	enum rk_code rc = RK_OK;
 	struct line line;
@@ -435,7 +435,7 @@ try_repaired_log(struct node *n, struct recovery *r, struct rk_error *err)
 		return rc;
 	rc = repair_begin(n, &r->snapshot, &r->initial, r->log.torn_bytes > 0,
 			  err);
-	return rc || n->repair != NULL ? rc : try_log(n, r, err);
+	return rc || n->repair != nullptr ? rc : try_log(n, r, err);
 }
 
 /* Take the members' addresses from the header of the newest snapshot; false if
@@ -488,7 +488,7 @@ fill_gap(struct node *n, struct recovery *r, struct rk_error *err)
 				  "a majority of the others is: remove the "
 				  "member, empty its directory and add it "
 				  "again: see raft-member(1)",
-				  r->member->join != NULL
+				  r->member->join != nullptr
 					  ? ", and name that one in --join"
 					  : "");
 	}
@@ -503,7 +503,7 @@ fill_gap(struct node *n, struct recovery *r, struct rk_error *err)
 static enum rk_code
 look_for_space(struct node *n, struct log *log, struct rk_error *err)
 {
-	struct log_placement placement = {0};
+	struct log_placement placement = {};
 	enum rk_code rc = log_reserve(log, &placement, err);
 
 	log_map_note(n->map, &placement);
@@ -628,9 +628,9 @@ read_directory(struct node *n, struct recovery *r,
 	rc = try_repaired_log(n, r, err);
 	if (rc == RK_ABSENT)
 		rc = fill_gap(n, r, err);
-	if (n->repair != NULL && !is_met)
+	if (n->repair != nullptr && !is_met)
 		repair_postpone_need(n->repair);
-	if (rc || n->repair != NULL)
+	if (rc || n->repair != nullptr)
 		return rc;
 	if (n->identity.witness) {
 		/* Also if there is none: the machine must have no files. */
@@ -649,25 +649,26 @@ read_directory(struct node *n, struct recovery *r,
 		from_snapshot_save_sums(n->dir, &r->snapshot, n->machine);
 	if (writer_open(r->writer_log, how->event_fd, &n->writer, err))
 		return err->code;
-	r->writer_log = NULL; /* The writer owns it. */
+	r->writer_log = nullptr; /* The writer owns it. */
 	if (janitor_open(how->event_fd, &n->janitor, err))
 		return err->code;
 	/* The steps before took some time. */
 	n->now_ms = clock_now_ms();
 	start_core(n, r);
-	standing_set_joining(n,
-			     r->member->join != NULL && !members_was_listed(n));
+	standing_set_joining(n, r->member->join != nullptr &&
+					!members_was_listed(n));
 	return RK_OK;
 }
 
-/* `settings` may be NULL. */
+/* `settings` may be null. */
 static void
 note_keep_values(struct node *n, const struct rk_settings *settings)
 {
 	struct rk_setting s;
 	size_t i;
 
-	for (i = 0; settings != NULL && rk_settings_get(settings, i, &s); i++) {
+	for (i = 0; settings != nullptr && rk_settings_get(settings, i, &s);
+	     i++) {
 		if (strcmp(s.name, "keep") == 0 &&
 		    strcmp(s.value, s.initial) != 0)
 			bytes_append(&n->keep_values, s.value,
@@ -697,7 +698,7 @@ server_recover(struct node *n, const struct server_start *how,
 	if (n->settings.witness != 0)
 		witness_configure(n);
 	if (check_role(n, err) || read_members(n, &r, err) ||
-	    (member->record != NULL &&
+	    (member->record != nullptr &&
 	     record_open(member->record, n->trace, &n->record, err)))
 		return err->code;
 	trace_line(n->trace, TRACE_INFO, "%s", rk_version());

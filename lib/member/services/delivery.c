@@ -43,14 +43,14 @@ delivery_close(struct node *n)
 	mem_free(n->delivery);
 }
 
-/* The table of keys, if this member may deliver entries; else NULL. */
+/* The table of keys, if this member may deliver entries; else null. */
 static struct keys *
 deciding_table(const struct node *n)
 {
 	if (!node_is_leader(n) || n->addresses.version < VERSION_LATER ||
 	    n->ending.is_stopping || !service_is_up_to_date(n) ||
 	    derived_must_wait(n))
-		return NULL;
+		return nullptr;
 	return key_table(n);
 }
 
@@ -61,7 +61,7 @@ delivery_deadline_ms(const struct node *n)
 	struct key_due first;
 	uint64_t wall_ms;
 
-	if (keys == NULL || keys_due(keys, UINT64_MAX, &first, 1) == 0 ||
+	if (keys == nullptr || keys_due(keys, UINT64_MAX, &first, 1) == 0 ||
 	    service_is_writing(n, first.key))
 		return 0;
 	wall_ms = clocks_now_ms(n);
@@ -92,7 +92,7 @@ read_batch(struct node *n, const struct key_due *due, size_t count,
 	   struct append_body *b)
 {
 	const struct portion portion = budget_portion(&n->budget);
-	struct line_cursor cursor = {.at = 0};
+	struct line_cursor cursor = {};
 	struct rk_error ignored;
 	const uint8_t *text;
 	struct line line;
@@ -141,7 +141,7 @@ delivery_tick(struct node *n)
 
 	if (deadline_ms == 0 || deadline_ms > n->now_ms)
 		return;
-	due = mem_resize(NULL, BATCH_ENTRIES, sizeof *due);
+	due = mem_resize(nullptr, BATCH_ENTRIES, sizeof *due);
 	count = keys_due(key_table(n), clocks_now_ms(n), due, BATCH_ENTRIES);
 	if (count != 0) /* Otherwise the clock was set back. */
 		deliver(n, due, count);

@@ -21,7 +21,7 @@ struct copies {
 		rk_index at;
 		rk_index was; /* It is a copy or a repeat of this one; or 0. */
 		rk_index source; /* Its job, or its delayed entry; or 0. */
-	} * items;
+	} *items;
 	size_t count;
 	size_t cap;
 	rk_index upto;
@@ -41,7 +41,7 @@ derived_close(struct derived_search *s)
 	mem_free(s->found.items);
 	mem_free(s->unproven.items);
 	mem_free(s->jobs.items);
-	*s = (struct derived_search){.followed = 0};
+	*s = (struct derived_search){};
 }
 
 /* The number of items before `index`. */
@@ -66,7 +66,7 @@ find(const struct derived_set *set, rk_index index)
 	size_t i = seek(set, index);
 
 	return i < set->count && set->items[i].index == index ? &set->items[i]
-							      : NULL;
+							      : nullptr;
 }
 
 static void
@@ -74,7 +74,7 @@ add(struct derived_set *set, struct derived item)
 {
 	size_t i = seek(set, item.index);
 
-	if (find(set, item.index) != NULL)
+	if (find(set, item.index) != nullptr)
 		return;
 	set->items =
 		mem_grow(set->items, &set->cap, set->count + 1, sizeof item);
@@ -203,8 +203,8 @@ note(struct copies *c, struct view *v, const struct line *line)
 static enum rk_code
 note_all(struct copies *c, const struct bytes *piece, struct rk_error *err)
 {
-	struct view v = {.source = 0};
-	struct line line = {0};
+	struct view v = {};
+	struct line line = {};
 	size_t at = 0;
 
 	while (at < piece->len &&
@@ -246,7 +246,7 @@ search(struct node *n, struct rk_error *err)
 	struct history *h = machine_history(n->machine);
 	rk_index applied = machine_applied(n->machine), end;
 	struct copies *c = n->copies;
-	struct bytes piece = {0};
+	struct bytes piece = {};
 	enum rk_code rc = RK_OK;
 	const struct portion portion = budget_portion(&n->budget);
 
@@ -282,8 +282,8 @@ compare(const struct walk *w, rk_index source, bool *is_equal, bool *differs,
 	struct rk_error *err)
 {
 	const struct slice *data = &w->view.data;
-	struct line_cursor cursor = {.at = 0};
-	struct bytes other = {0};
+	struct line_cursor cursor = {};
+	struct bytes other = {};
 	const uint8_t *ignored;
 	struct line line;
 	enum rk_code rc;
@@ -320,7 +320,7 @@ add_if_proven(struct walk *w, const struct copy *c, struct derived source,
 		return err->code;
 	if (differs)
 		return RK_OK;
-	if (!is_proven && keys == NULL)
+	if (!is_proven && keys == nullptr)
 		return error_set(err, RK_REJECTED,
 				 "the leader is still reading its keys");
 	if (is_proven || has_group(keys, &v->job))
@@ -374,16 +374,16 @@ follow(struct walk *w, const struct copy *c, struct rk_error *err)
 	const struct derived *source = find(w->found, c->source);
 	const struct derived *own = find(w->found, origin_of(c));
 
-	if (own == NULL && source != NULL) {
+	if (own == nullptr && source != nullptr) {
 		if (view_read(&w->view, w->node, c->at, err) ||
 		    (w->view.source != 0 && add_if_proven(w, c, *source, err)))
 			return err->code;
-	} else if (own != NULL && own->is_named && c->source != 0 &&
-		   source == NULL && add_successors(w, c, *own, err)) {
+	} else if (own != nullptr && own->is_named && c->source != 0 &&
+		   source == nullptr && add_successors(w, c, *own, err)) {
 		return err->code;
 	}
 	own = find(w->found, origin_of(c));
-	if (own != NULL)
+	if (own != nullptr)
 		add(w->found, (struct derived){c->at, own->root, false});
 	return RK_OK;
 }
@@ -437,9 +437,9 @@ follow_all(struct walk *w, struct derived_search *s, struct rk_error *err)
 		before = s->found.count;
 		w->view.has_read = false;
 		rc = follow(w, c, err);
-		s->needs_round |=
-			s->found.count > before ||
-			(c->at > s->upto && find(&s->jobs, c->source) != NULL);
+		s->needs_round |= s->found.count > before ||
+				  (c->at > s->upto &&
+				   find(&s->jobs, c->source) != nullptr);
 		if (rc)
 			return rc;
 		s->followed = c->at;
@@ -463,10 +463,10 @@ find_sibling(const struct keys *keys, const struct group_key *k)
 			   is_retry ? "" : KEY_RETRIES, (int)k->group_len,
 			   k->group, is_retry ? KEY_FAILED : "/", k->job);
 
-	return keys != NULL && keys_find(keys,
-					 (struct slice){(uint8_t *)key,
-							(size_t)len},
-					 &entry)
+	return keys != nullptr && keys_find(keys,
+					    (struct slice){(uint8_t *)key,
+							   (size_t)len},
+					    &entry)
 		       ? entry.at
 		       : 0;
 }
@@ -479,10 +479,10 @@ is_from(const struct node *n, struct slice key, const void *set)
 	struct later later;
 
 	if (later_parse(key, &later))
-		return find(found, later.index) != NULL;
+		return find(found, later.index) != nullptr;
 	return group_key_parse(key.data, key.len, &k) &&
-	       (find(found, k.job) != NULL ||
-		find(found, find_sibling(key_table(n), &k)) != NULL);
+	       (find(found, k.job) != nullptr ||
+		find(found, find_sibling(key_table(n), &k)) != nullptr);
 }
 
 static bool

@@ -28,7 +28,7 @@ struct derived_set {
 		size_t root; /* The number of the named entry that it is from.
 			      */
 		bool is_named;
-	} * items;
+	} *items;
 	size_t count;
 	size_t cap;
 };
@@ -51,9 +51,9 @@ void derived_close(struct derived_search *s);
 /* Continue the search; the named entries must stay the same, and nothing may be
  * erased meanwhile. RK_REJECTED: it is not done, or more derived entries are in
  * flight; ask again in the next pass. */
-RK_CHECKED enum rk_code derived_find(struct node *n, const rk_index *named,
-				     size_t count, struct derived_search *s,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code derived_find(struct node *n, const rk_index *named,
+					size_t count, struct derived_search *s,
+					struct rk_error *err);
 
 /* Whether an erasure may be in the log, and not in the history yet. Nothing may
  * be derived from the history meanwhile. */

@@ -41,16 +41,16 @@ leases_renew(const struct node *n, struct keys *keys, struct slice key)
 {
 	struct key_lease *l = keys_lease(keys, key);
 
-	if (l != NULL)
+	if (l != nullptr)
 		l->due_ms = n->now_ms + l->ttl_ms;
-	return l != NULL;
+	return l != nullptr;
 }
 
 void
 leases_tick(struct node *n)
 {
 	struct leasing *s = n->leasing;
-	struct keys *keys = node_is_leader(n) ? key_table(n) : NULL;
+	struct keys *keys = node_is_leader(n) ? key_table(n) : nullptr;
 	struct key_lease *l;
 	struct key_entry entry;
 	struct slice key;
@@ -59,7 +59,7 @@ leases_tick(struct node *n)
 	bool is_new, is_over = false;
 
 	s->next_ms = 0;
-	if (keys == NULL || !service_is_up_to_date(n) ||
+	if (keys == nullptr || !service_is_up_to_date(n) ||
 	    n->ending.is_stopping) {
 		/* Nobody can renew a lease meanwhile. */
 		leases_restart(n);

@@ -41,8 +41,8 @@ make_ready(struct node *n, struct queue *q)
 	if (q->is_ready)
 		return;
 	q->is_ready = true;
-	q->next_ready = NULL;
-	*(s->ready != NULL ? s->ready_end : &s->ready) = q;
+	q->next_ready = nullptr;
+	*(s->ready != nullptr ? s->ready_end : &s->ready) = q;
 	s->ready_end = &q->next_ready;
 	node_wake(n);
 }
@@ -52,11 +52,11 @@ activate(struct node *n, struct job_group *g)
 {
 	struct queues *const s = n->queues;
 
-	if (g->queue == NULL) {
+	if (g->queue == nullptr) {
 		g->queue = mem_alloc(1, sizeof *g->queue);
 		*g->queue = (struct queue){
 			.group = g, .next = s->all, .link = &s->all};
-		if (s->all != NULL)
+		if (s->all != nullptr)
 			s->all->link = &g->queue->next;
 		s->all = g->queue;
 	}
@@ -68,9 +68,9 @@ static void
 release(struct node *n, struct queue *q)
 {
 	*q->link = q->next;
-	if (q->next != NULL)
+	if (q->next != nullptr)
 		q->next->link = q->link;
-	q->group->queue = NULL;
+	q->group->queue = nullptr;
 	job_table_release(n, q->group);
 	kept_jobs_close(&q->kept);
 	bytes_close(&q->last_key);
@@ -85,8 +85,8 @@ queues_submit(struct node *n, const char *group, struct queue_request *r)
 	struct queue *const q = activate(n, job_table_add(n, group));
 
 	r->came_ms = n->now_ms;
-	r->next = NULL;
-	*(q->requests != NULL ? q->requests_end : &q->requests) = r;
+	r->next = nullptr;
+	*(q->requests != nullptr ? q->requests_end : &q->requests) = r;
 	q->requests_end = &r->next;
 }
 
@@ -112,9 +112,9 @@ static void
 return_requests(struct node *n, struct queue *q)
 {
 	struct queue_request **link = &q->requests, *r;
-	struct queue_request *over = NULL, **over_end = &over;
+	struct queue_request *over = nullptr, **over_end = &over;
 
-	while ((r = *link) != NULL) {
+	while ((r = *link) != nullptr) {
 		if (!r->is_over && n->now_ms >= r->until_ms)
 			expire(r);
 		if (r->is_over) {
@@ -127,8 +127,8 @@ return_requests(struct node *n, struct queue *q)
 		}
 	}
 	q->requests_end = link;
-	*over_end = NULL;
-	while ((r = over) != NULL) {
+	*over_end = nullptr;
+	while ((r = over) != nullptr) {
 		over = r->next;
 		r->is_over = false;
 		r->client->end(n, r, r->verdict);
@@ -141,11 +141,11 @@ give_up(struct node *n)
 	struct queues *const s = n->queues;
 
 	s->term = s->wake_ms = 0;
-	s->ready = NULL;
-	while (s->all != NULL) {
+	s->ready = nullptr;
+	while (s->all != nullptr) {
 		struct queue *const q = s->all;
 
-		for (struct queue_request *r = q->requests; r != NULL;
+		for (struct queue_request *r = q->requests; r != nullptr;
 		     r = r->next)
 			queue_request_end(r, QUEUE_ELSEWHERE);
 		return_requests(n, q);
@@ -161,7 +161,7 @@ queues_read_group(struct node *n, const char *group, struct job_group **g,
 		return error_set(err, RK_NO_LEADER,
 				 "this member is still reading its keys");
 	*g = job_table_find(n, group);
-	if (*g == NULL) {
+	if (*g == nullptr) {
 		*g = job_table_add(n, group);
 		job_table_release(n, *g);
 	}
@@ -174,15 +174,15 @@ enum rk_code
 queues_open_source(struct node *n, const char *group, struct job_source *s,
 		   struct rk_error *err)
 {
-	struct job_group *g = NULL;
+	struct job_group *g = nullptr;
 
 	if (queues_read_group(n, group, &g, err) || group_setup_check(g, err))
 		return err->code;
 	job_source_open(s, n, g,
-			g->queue != NULL && g->queue->gap_selection ==
-						    g->selection_index
+			g->queue != nullptr && g->queue->gap_selection ==
+						       g->selection_index
 				? &g->queue->gap
-				: NULL);
+				: nullptr);
 	return RK_OK;
 }
 
@@ -210,7 +210,7 @@ leads(const struct node *n)
 static bool
 is_idle(const struct queue *q, rk_index from)
 {
-	return q->gap.to == from && q->group->selection != NULL &&
+	return q->gap.to == from && q->group->selection != nullptr &&
 	       !q->group->selection->has_unkeyed;
 }
 
@@ -223,9 +223,9 @@ offer(struct node *n, const struct line *line, rk_index from)
 	struct slice key = {(const uint8_t *)text, 0};
 	size_t count = 0;
 
-	if (n->queues->all != NULL && line->key.len != 0)
+	if (n->queues->all != nullptr && line->key.len != 0)
 		key.len = line_key(line, text);
-	for (struct queue *q = n->queues->all; q != NULL;
+	for (struct queue *q = n->queues->all; q != nullptr;
 	     q = q->next, count++) {
 		if (is_idle(q, from) &&
 		    selection_has_key(q->group->selection, key))
@@ -238,13 +238,13 @@ offer(struct node *n, const struct line *line, rk_index from)
 static void
 move_gaps(struct node *n, rk_index from, rk_index end, bool are_tested)
 {
-	for (struct queue *q = n->queues->all; q != NULL; q = q->next) {
+	for (struct queue *q = n->queues->all; q != nullptr; q = q->next) {
 		const bool is_quiet =
 			are_tested && is_idle(q, from) && !q->has_news;
 
 		if (is_quiet)
 			q->gap.to = end;
-		if (q->is_blocked || (!is_quiet && q->requests != NULL))
+		if (q->is_blocked || (!is_quiet && q->requests != nullptr))
 			make_ready(n, q);
 		q->has_news = false;
 	}
@@ -255,7 +255,7 @@ queues_applied(struct node *n, struct slice lines, rk_index from,
 	       uint64_t count, const struct machine_reply *replies)
 {
 	const bool is_active = n->queues->term != 0;
-	struct line line = {.index = 0};
+	struct line line = {};
 	size_t tests = 0;
 
 	if (!job_table_advance(n, from, count))
@@ -269,7 +269,7 @@ queues_applied(struct node *n, struct slice lines, rk_index from,
 		if (!r->changes_keys || !line_head(text.data, text.len, &line))
 			continue;
 		g = job_table_note(n, &line, text);
-		if (g != NULL && is_active)
+		if (g != nullptr && is_active)
 			activate(n, g);
 		if (tests <= TESTS_MOST)
 			tests += offer(n, &line, from);
@@ -295,7 +295,7 @@ visit_all(struct node *n)
 
 	s->term = core_term(n->core);
 	s->table = job_table_version(n);
-	for (struct job_group *g = job_table_next(n, NULL); g != NULL;
+	for (struct job_group *g = job_table_next(n, nullptr); g != nullptr;
 	     g = job_table_next(n, g))
 		activate(n, g)->has_seen_erasures = false;
 }
@@ -306,7 +306,7 @@ wake_due(struct node *n)
 	struct queues *const s = n->queues;
 
 	s->wake_ms = 0;
-	for (struct queue *q = s->all; q != NULL; q = q->next) {
+	for (struct queue *q = s->all; q != nullptr; q = q->next) {
 		if (q->wake_ms != 0 && q->wake_ms <= n->now_ms)
 			make_ready(n, q);
 		else
@@ -358,7 +358,7 @@ queues_tick(struct node *n)
 		visit_all(n);
 	if (s->wake_ms != 0 && s->wake_ms <= n->now_ms)
 		wake_due(n);
-	if (s->ready == NULL)
+	if (s->ready == nullptr)
 		return;
 	/* A restored cluster must not give out the old numbers of claims. */
 	if (fencing_is_due(n) && changes_are_idle(n))
@@ -370,7 +370,7 @@ queues_tick(struct node *n)
 
 		s->ready = q->next_ready;
 		give_turn(n, q, may_decide);
-	} while (s->ready != NULL && !budget_portion_is_over(portion));
+	} while (s->ready != nullptr && !budget_portion_is_over(portion));
 }
 
 /* ---- a job that is about to be proposed ---- */
@@ -385,8 +385,8 @@ selects(const void *selection, struct slice key)
 static bool
 awaits_job(const struct node *n, const struct queue *q)
 {
-	return q->requests != NULL && !q->is_ready && !q->is_blocked &&
-	       q->group->selection != NULL &&
+	return q->requests != nullptr && !q->is_ready && !q->is_blocked &&
+	       q->group->selection != nullptr &&
 	       q->gap.to == machine_applied(n->machine) + 1;
 }
 
@@ -396,9 +396,9 @@ queues_ride_tick(struct node *n)
 	struct queues *const s = n->queues;
 	struct newcomer job;
 
-	if (s->all == NULL || !newcomer_find(n, &job))
+	if (s->all == nullptr || !newcomer_find(n, &job))
 		return;
-	for (struct queue *q = s->all; q != NULL; q = q->next) {
+	for (struct queue *q = s->all; q != nullptr; q = q->next) {
 		if (!awaits_job(n, q) || !selects(q->group->selection, job.key))
 			continue;
 		if (leads(n) && can_decide(n) && !must_visit_all(n) &&
@@ -415,8 +415,9 @@ queues_deadline_ms(const struct node *n)
 	const struct queues *const s = n->queues;
 
 	if (!leads(n))
-		return s->all != NULL ? n->now_ms : 0;
-	return s->ready != NULL || must_visit_all(n) ? n->now_ms : s->wake_ms;
+		return s->all != nullptr ? n->now_ms : 0;
+	return s->ready != nullptr || must_visit_all(n) ? n->now_ms
+							: s->wake_ms;
 }
 
 void
@@ -429,10 +430,10 @@ queues_open(struct node *n)
 void
 queues_close(struct node *n)
 {
-	while (n->queues->all != NULL) {
+	while (n->queues->all != nullptr) {
 		struct queue *const q = n->queues->all;
 
-		while (q->requests != NULL) {
+		while (q->requests != nullptr) {
 			struct queue_request *const r = q->requests;
 
 			q->requests = r->next;

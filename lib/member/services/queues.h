@@ -56,7 +56,7 @@ struct queue_request {
 		struct queue_lease lease;
 		uint64_t ttl_ms;
 		char by[LIMIT_AUTHOR_BYTES + 1];
-	} * join;
+	} *join;
 
 	/* The results, beside those of `change` and `join->wish`. */
 	bool has_written; /* A batch with its effects was proposed. */
@@ -80,15 +80,15 @@ void queues_submit(struct node *n, const char *group, struct queue_request *q);
 
 /* Get a name's part of the table, up to date, on any data member. RK_NO_LEADER:
  * the member cannot read its keys now. */
-RK_CHECKED enum rk_code queues_read_group(struct node *n, const char *group,
-					  struct job_group **g,
-					  struct rk_error *err);
+[[nodiscard]] enum rk_code queues_read_group(struct node *n, const char *group,
+					     struct job_group **g,
+					     struct rk_error *err);
 
 /* Open the source of a group that exists, for a reply. It fails like
  * queues_read_group() and group_setup_check(). */
-RK_CHECKED enum rk_code queues_open_source(struct node *n, const char *group,
-					   struct job_source *s,
-					   struct rk_error *err);
+[[nodiscard]] enum rk_code queues_open_source(struct node *n, const char *group,
+					      struct job_source *s,
+					      struct rk_error *err);
 
 /* Give `cut` to the next steps of a group that is read, and has a new head. It
  * replaces an earlier one, and is dropped when it is done, or after some

@@ -86,7 +86,7 @@ is_writing(const struct node *n, const struct job_group *g, const char *prefix,
 bool
 queues_is_writing(const struct node *n, const struct job_group *g)
 {
-	return (g->queue != NULL && g->queue->last_key.len > 0) ||
+	return (g->queue != nullptr && g->queue->last_key.len > 0) ||
 	       is_writing(n, g, KEY_POSITIONS, "") ||
 	       is_writing(n, g, KEY_SELECTIONS, "");
 }
@@ -172,7 +172,7 @@ write_lease(const struct turn_state *t, struct queue_request *r)
 		.key = job_key_of_lease(key, t->group->name, r->worker),
 		.by = slice_of(r->join->by),
 		.ttl_ms = r->join->ttl_ms};
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	struct key_entry ignored;
 	struct rk_error err;
 
@@ -219,7 +219,7 @@ await_repeat(const struct turn_state *t)
 {
 	struct queue *const q = t->queue;
 
-	if (q->kept.selection != NULL && t->node->now_ms < q->kept_until_ms)
+	if (q->kept.selection != nullptr && t->node->now_ms < q->kept_until_ms)
 		wake_in(t, q->kept_until_ms - t->node->now_ms);
 	else
 		kept_jobs_close(&q->kept);
@@ -257,7 +257,7 @@ set_up_all(struct turn_state *t)
 {
 	bool has_join = false;
 
-	for (struct queue_request *r = t->queue->requests; r != NULL;
+	for (struct queue_request *r = t->queue->requests; r != nullptr;
 	     r = r->next) {
 		if ((is_open(r, REQUEST_JOIN) ||
 		     (is_open(r, REQUEST_REMOVE) && !has_join)) &&
@@ -279,7 +279,7 @@ admit(const struct turn_state *t, struct queue_request *r)
 	char text[JOB_KEY_BYTES];
 	const struct slice key =
 		job_key_of_lease(text, t->group->name, r->worker);
-	const struct queue_lease *lease = NULL;
+	const struct queue_lease *lease = nullptr;
 	struct key_entry entry;
 	struct rk_error err;
 
@@ -289,7 +289,7 @@ admit(const struct turn_state *t, struct queue_request *r)
 	}
 	if (keys_find(keys, key, &entry))
 		lease = queue_view_lease(&t->source.view, entry.index);
-	if (lease == NULL) {
+	if (lease == nullptr) {
 		queue_request_end(r, QUEUE_DONE);
 		return;
 	}
@@ -351,11 +351,11 @@ collect(const struct turn_state *t)
 	struct queue_request *r;
 	size_t count = 0;
 
-	for (r = t->queue->requests; r != NULL; r = r->next)
+	for (r = t->queue->requests; r != nullptr; r = r->next)
 		count++;
 	s.in.takes = s.takes = mem_alloc(count, sizeof *s.takes);
 	s.in.changes = s.changes = mem_alloc(count, sizeof *s.changes);
-	for (r = t->queue->requests; r != NULL; r = r->next) {
+	for (r = t->queue->requests; r != nullptr; r = r->next) {
 		if (is_open(r, REQUEST_TAKE) && r->take.lease != 0)
 			s.takes[s.in.take_count++] = &r->take;
 		else if (is_open(r, REQUEST_CHANGE))
@@ -376,7 +376,7 @@ drop_dead_takes(const struct turn_state *t)
 {
 	bool has_dead = false;
 
-	for (struct queue_request *r = t->queue->requests; r != NULL;
+	for (struct queue_request *r = t->queue->requests; r != nullptr;
 	     r = r->next) {
 		if (is_open(r, REQUEST_TAKE) && r->take.is_granted &&
 		    r->is_held && r->client->has_left(r)) {
@@ -485,7 +485,7 @@ step(struct turn_state *t)
 			send_batch(t, &end.why) ? BATCH_REFUSED : BATCH_SENT;
 	else
 		t->queue->has_seen_erasures = true;
-	for (struct queue_request *r = t->queue->requests; r != NULL;
+	for (struct queue_request *r = t->queue->requests; r != nullptr;
 	     r = r->next) {
 		if (is_open(r, REQUEST_TAKE) && r->take.lease != 0)
 			conclude_take(t, r, &end);
@@ -523,7 +523,7 @@ drop_leftovers(struct turn_state *t, struct queue_request *r,
 static void
 refuse_all(struct turn_state *t, const struct rk_error *why)
 {
-	for (struct queue_request *r = t->queue->requests; r != NULL;
+	for (struct queue_request *r = t->queue->requests; r != nullptr;
 	     r = r->next) {
 		const bool is_drop = is_open(r, REQUEST_CHANGE) &&
 				     r->change.verb == VERB_CANCEL &&
@@ -551,12 +551,13 @@ convert(struct turn_state *t)
 
 	if (t->node->addresses.version < VERSION_QUEUES) {
 		if (versions_may_raise(t->node) && changes_are_idle(t->node))
-			changes_push_idle(t->node, own_change(t->node, CHANGE_VERSION));
+			changes_push_idle(t->node,
+					  own_change(t->node, CHANGE_VERSION));
 		wake_in(t, RETRY_MS);
 		return;
 	}
 	if (old_group_check_leases(t->group, &why)) {
-		for (r = t->queue->requests; r != NULL; r = r->next) {
+		for (r = t->queue->requests; r != nullptr; r = r->next) {
 			if (!r->is_over)
 				refuse_by_code(r, &why);
 		}
@@ -568,7 +569,7 @@ convert(struct turn_state *t)
 		queue_batch_close(&t->batch);
 		wake_in(t, RETRY_MS);
 	} else if (send_batch(t, &why)) {
-		for (r = t->queue->requests; r != NULL; r = r->next) {
+		for (r = t->queue->requests; r != nullptr; r = r->next) {
 			if (!r->is_over)
 				lack_space(t, r, &why);
 		}
@@ -581,7 +582,7 @@ convert(struct turn_state *t)
 static void
 end_written_changes(const struct turn_state *t)
 {
-	for (struct queue_request *r = t->queue->requests; r != NULL;
+	for (struct queue_request *r = t->queue->requests; r != nullptr;
 	     r = r->next) {
 		if (r->is_writing && r->after_head != t->group->head_index)
 			queue_request_end(r, QUEUE_DONE);
@@ -599,7 +600,7 @@ decide(struct turn_state *t)
 		return;
 	}
 	end_written_changes(t);
-	for (struct queue_request *r = t->queue->requests; r != NULL;
+	for (struct queue_request *r = t->queue->requests; r != nullptr;
 	     r = r->next) {
 		if (is_open(r, REQUEST_TAKE) && r->take.lease == 0)
 			admit(t, r);
@@ -643,7 +644,7 @@ append_as_sequel(struct turn_state *t, const struct queue_head *head,
 		 rk_index index)
 {
 	struct own_entry e = {.is_sequel = true, .only_at = index};
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	char key[JOB_KEY_BYTES];
 
 	queue_head_format(head, &text);

@@ -93,8 +93,9 @@ signing_state(const struct node *n)
 		.time_ms = age_is_future(s->verified_ms, clock_wall_ms())
 				   ? 0
 				   : s->verified_ms,
-		.difference = s->difference[0] != '\0' ? s->difference : NULL,
-		.warning = s->warning[0] != '\0' ? s->warning : NULL,
+		.difference =
+			s->difference[0] != '\0' ? s->difference : nullptr,
+		.warning = s->warning[0] != '\0' ? s->warning : nullptr,
 	};
 }
 
@@ -113,8 +114,8 @@ read_some(struct node *n, rk_index last,
 	  struct rk_error *err)
 {
 	struct signing *s = n->signing;
-	struct bytes piece = {0};
-	struct line line = {0};
+	struct bytes piece = {};
+	struct line line = {};
 	rk_index end;
 	size_t at;
 	enum rk_code rc =
@@ -150,9 +151,9 @@ note_verified(struct signing *s)
 static enum rk_code
 load(struct node *n, const struct key_entry *entry, struct rk_error *err)
 {
-	struct line_cursor cursor = {.at = 0};
+	struct line_cursor cursor = {};
 	struct signing *s = n->signing;
-	struct bytes data = {0};
+	struct bytes data = {};
 	struct rk_error why;
 	const uint8_t *text;
 	struct line line;
@@ -169,7 +170,7 @@ load(struct node *n, const struct key_entry *entry, struct rk_error *err)
 	secret_hash_bytes(data.data, data.len, s->hash);
 	signed_head_close(&s->head);
 	if (signed_head_decode((struct slice){data.data, data.len},
-			       (struct slice){NULL, 0}, &s->head, &why) ||
+			       (struct slice){nullptr, 0}, &s->head, &why) ||
 	    s->head.last >= s->index) {
 		/* In logs of early releases, a client may have written this
 		 * key. */
@@ -195,12 +196,12 @@ load_erasure(struct node *n, rk_index index, struct rk_error *err)
 {
 	const struct erased *e = erased_find(&n->erasures.done, index);
 	struct chain_erasures *list = &n->signing->erasures;
-	struct line_cursor cursor = {.at = 0};
+	struct line_cursor cursor = {};
 	const uint8_t *text;
 	struct line line;
 	enum rk_code rc;
 
-	if (e == NULL || signed_erasures_find(list, index) != NULL)
+	if (e == nullptr || signed_erasures_find(list, index) != nullptr)
 		return RK_OK;
 	/* A snapshot's header may have announced it. */
 	if (e->since > machine_applied(n->machine))
@@ -314,7 +315,7 @@ hash_line(struct node *n, struct slice text, const struct line *line,
 				     d->erased_count + 1, sizeof *d->erased);
 		d->erased[d->erased_count++] = line->index;
 	}
-	signed_sum_add(&s->walk.sum, text, line, NULL);
+	signed_sum_add(&s->walk.sum, text, line, nullptr);
 	s->block_bytes += text.len;
 	if (s->block_bytes < BLOCK_BYTES && line->index < d->last)
 		return RK_OK;
@@ -333,7 +334,7 @@ static enum rk_code
 append_head(struct node *n, struct rk_error *err)
 {
 	struct signing *s = n->signing;
-	struct bytes data = {0};
+	struct bytes data = {};
 	const enum rk_code rc =
 		signed_head_encode(&s->draft, n->trust, &data, err);
 
@@ -393,7 +394,7 @@ signing_tick(struct node *n)
 		return;
 	s->next_ms = n->now_ms + (period_ms < POLL_MS ? period_ms : POLL_MS);
 	keys = key_table(n);
-	if (keys == NULL || n->apply.is_paused || erase_is_due(n) ||
+	if (keys == nullptr || n->apply.is_paused || erase_is_due(n) ||
 	    n->ending.is_stopping)
 		return;
 	if (step(n, keys, &err)) {
@@ -425,7 +426,7 @@ hash_originals(struct node *n, const struct erased_list *list, rk_index covered,
 	const struct portion portion = budget_portion(&n->budget);
 	size_t i = hashes->len / SECRET_HASH;
 	uint8_t hash[SECRET_HASH];
-	struct bytes text = {0};
+	struct bytes text = {};
 	enum rk_code rc = RK_OK;
 	rk_index end;
 
@@ -461,7 +462,7 @@ signing_record_erasure(struct node *n, const struct erased_list *list,
 
 	if (n->addresses.version < VERSION_HEADS)
 		return RK_OK;
-	if (keys == NULL) {
+	if (keys == nullptr) {
 		error_set(err, RK_REJECTED, "still reading the table of keys");
 		return error_hint(err, "try again soon");
 	}

@@ -20,9 +20,9 @@ uint64_t signing_deadline_ms(const struct node *n);
 struct signing_state {
 	rk_index last;    /* The last entry that it covers; 0: there is none. */
 	uint64_t time_ms; /* Unix time; 0 if it is in the future. */
-	/* How the history differs from any head since the start; or NULL. */
+	/* How the history differs from any head since the start; or null. */
 	const char *difference;
-	const char *warning; /* Why a head is overdue; or NULL. */
+	const char *warning; /* Why a head is overdue; or null. */
 };
 struct signing_state signing_state(const struct node *n);
 
@@ -30,10 +30,9 @@ struct signing_state signing_state(const struct node *n);
  * cover any of these entries, append the field CHAIN_ORIGINALS_KEY.
  * RK_REJECTED: ask again in the next pass. Meanwhile `hashes` has those of the
  * first entries of the list; it must be empty for another list. */
-RK_CHECKED enum rk_code signing_record_erasure(struct node *n,
-					       const struct erased_list *list,
-					       struct bytes *hashes,
-					       struct bytes *record,
-					       struct rk_error *err);
+[[nodiscard]] enum rk_code
+signing_record_erasure(struct node *n, const struct erased_list *list,
+		       struct bytes *hashes, struct bytes *record,
+		       struct rk_error *err);
 
 #endif /* MEMBER_SERVICES_SIGNING_H */

@@ -97,7 +97,7 @@ stall_trouble(const struct node *n, char text[STALL_TEXT_BYTES])
 	const rk_index next = machine_applied(n->machine) + 1;
 
 	if (!stall_is_found(n))
-		return NULL;
+		return nullptr;
 	snprintf(text, STALL_TEXT_BYTES, "stalled: entry %" PRIu64 " %s", next,
 		 next > core_last(n->core).index && !space_is_out(n)
 			 ? "does not arrive; check the network and its MTU"

@@ -12,7 +12,7 @@ void stall_tick(struct node *n);
 
 bool stall_is_found(const struct node *n);
 
-/* What this member waits for; NULL unless stall_is_found(). */
+/* What this member waits for; null unless stall_is_found(). */
 #define STALL_TEXT_BYTES 128
 const char *stall_trouble(const struct node *n, char text[STALL_TEXT_BYTES]);
 

@@ -50,15 +50,16 @@ read_age(const char *text, uint64_t *age_ms, struct rk_error *err)
 	return RK_OK;
 }
 
-/* The comma between an age and a size; NULL: there is none. A comma after a
+/* The comma between an age and a size; null: there is none. A comma after a
  * digit is part of a number, as in 1,5GiB. */
 static const char *
 find_separator(const char *text)
 {
 	const char *comma = strchr(text, ',');
 
-	if (comma == NULL || comma == text || isdigit((unsigned char)comma[-1]))
-		return NULL;
+	if (comma == nullptr || comma == text ||
+	    isdigit((unsigned char)comma[-1]))
+		return nullptr;
 	return comma;
 }
 
@@ -72,7 +73,7 @@ read_pair(const char *text, const char *comma, uint64_t *size_bytes,
 	uint64_t ignored;
 	char age[128];
 
-	while (len > 0 && strchr(BLANKS, text[len - 1]) != NULL)
+	while (len > 0 && strchr(BLANKS, text[len - 1]) != nullptr)
 		len--;
 	snprintf(age, sizeof age, "%.*s", len, text);
 	if (read_age(age, age_ms, err) ||
@@ -90,8 +91,9 @@ keep_limits_read(const char *text, uint64_t *size_bytes, uint64_t *age_ms,
 {
 	const char *comma = find_separator(text);
 
-	return comma != NULL ? read_pair(text, comma, size_bytes, age_ms, err)
-			     : read_limit(text, size_bytes, age_ms, err);
+	return comma != nullptr
+		       ? read_pair(text, comma, size_bytes, age_ms, err)
+		       : read_limit(text, size_bytes, age_ms, err);
 }
 
 enum rk_code
@@ -115,7 +117,7 @@ keep_rule_read(const char *text, struct keep_rule *rule, struct rk_error *err)
 				 "space",
 				 text);
 	rule->size_bytes = 0;
-	if (comma != NULL)
+	if (comma != nullptr)
 		return read_pair(limits, comma, &rule->size_bytes,
 				 &rule->age_ms, err);
 	return read_age(limits, &rule->age_ms, err);
@@ -138,7 +140,7 @@ keep_rules_position(const struct keep_rules *rules,
 const struct keep_rule *
 keep_rules_find(const struct keep_rules *rules, struct slice key)
 {
-	const struct keep_rule *best = NULL, *r;
+	const struct keep_rule *best = nullptr, *r;
 
 	for (r = rules->items; r < rules->items + rules->count; r++) {
 		if (key.len == 0 ||
@@ -146,7 +148,7 @@ keep_rules_find(const struct keep_rules *rules, struct slice key)
 			continue;
 		if (!r->keys.is_prefix)
 			return r;
-		if (best == NULL || r->keys.len > best->keys.len)
+		if (best == nullptr || r->keys.len > best->keys.len)
 			best = r;
 	}
 	return best;

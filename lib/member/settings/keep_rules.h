@@ -27,20 +27,21 @@ struct keep_setting {
 
 /* Read the setting `keep` without a key: `SIZE`, `AGE` or `AGE,SIZE`. What is
  * not given is 0. */
-RK_CHECKED enum rk_code keep_limits_read(const char *text, uint64_t *size_bytes,
-					 uint64_t *age_ms,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code keep_limits_read(const char *text,
+					    uint64_t *size_bytes,
+					    uint64_t *age_ms,
+					    struct rk_error *err);
 
 /* Read `KEY=AGE` or `KEY=AGE,SIZE`, where KEY may be `PREFIX*`. */
-RK_CHECKED enum rk_code keep_rule_read(const char *text, struct keep_rule *rule,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code
+keep_rule_read(const char *text, struct keep_rule *rule, struct rk_error *err);
 
 /* The number of the rule for the same keys as `rule`; else rules->count. */
 size_t keep_rules_position(const struct keep_rules *rules,
 			   const struct keep_rule *rule);
 
 /* The most specific rule for a key: its own, or that with the longest prefix.
- * NULL: none matches. */
+ * Null: none matches. */
 const struct keep_rule *keep_rules_find(const struct keep_rules *rules,
 					struct slice key);
 
@@ -54,9 +55,9 @@ uint64_t keep_rules_size_bytes(const struct keep_rules *rules,
 			       uint64_t size_bytes);
 
 /* RK_USAGE if the rules and `size_bytes` have different sizes. */
-RK_CHECKED enum rk_code keep_rules_check_size(const struct keep_rules *rules,
-					      uint64_t size_bytes,
-					      struct rk_error *err);
+[[nodiscard]] enum rk_code keep_rules_check_size(const struct keep_rules *rules,
+						 uint64_t size_bytes,
+						 struct rk_error *err);
 
 /* Whether some rule has an age. Then the data of forgotten entries must leave
  * the member's files, even if that frees little space. */

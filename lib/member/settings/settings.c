@@ -188,7 +188,7 @@ parse_duration(const char *text, uint64_t *n, struct rk_error *err)
 {
 	if (rk_quantity_read(RK_DURATION, text, n, err))
 		return err->code;
-	if (*n == 0 || strpbrk(text, "dhmsDHMS") != NULL)
+	if (*n == 0 || strpbrk(text, "dhmsDHMS") != nullptr)
 		return RK_OK;
 	return error_set(err, RK_USAGE,
 			 "'%.64s' has no unit; type %.64sms or %.64ss", text,
@@ -244,7 +244,7 @@ parse_hosts(const char *text, uint64_t *n, struct rk_error *err)
 	*n = strlen(text);
 	for (i = 0; text[i] != '\0'; i++) {
 		if (!isalnum((unsigned char)text[i]) &&
-		    strchr(other, text[i]) == NULL)
+		    strchr(other, text[i]) == nullptr)
 			return error_set(err, RK_USAGE,
 					 "'%.64s' is not NAME,...", text);
 	}
@@ -388,7 +388,7 @@ find_row(const char *name)
 static bool
 is_rule(size_t row, const char *text)
 {
-	return rows[row].kind == KIND_KEEP && strchr(text, '=') != NULL;
+	return rows[row].kind == KIND_KEEP && strchr(text, '=') != nullptr;
 }
 
 /* Set a value, which may replace one that was given before. */
@@ -505,20 +505,20 @@ rk_settings_get(const struct rk_settings *handle, size_t i,
 const char *
 rk_settings_word(size_t i)
 {
-	return i < LEN(rows) ? value_words[rows[i].kind] : NULL;
+	return i < LEN(rows) ? value_words[rows[i].kind] : nullptr;
 }
 
 enum rk_code
 settings_read_all(const struct rk_settings *handle, struct node_settings *n,
 		  struct rk_error *err)
 {
-	struct rk_settings *defaults = NULL;
+	struct rk_settings *defaults = nullptr;
 	const struct settings *s;
 	const char *wrong;
 	uint64_t number;
 	size_t i;
 
-	if (handle == NULL)
+	if (handle == nullptr)
 		handle = defaults = rk_settings_new();
 	s = settings_of(handle);
 	memset(n, 0, sizeof *n);
@@ -547,7 +547,7 @@ settings_read_all(const struct rk_settings *handle, struct node_settings *n,
 	n->core.request_timeout_ms = 2 * n->core.election_timeout_max_ms;
 	n->core.id = 1; /* Any valid id, for the check. */
 	wrong = core_settings_error(&n->core);
-	if (wrong != NULL)
+	if (wrong != nullptr)
 		return error_set(err, RK_USAGE, "%s", wrong);
 	if (keep_rules_check_size(&n->keep_rules, n->keep_bytes, err))
 		return err->code;

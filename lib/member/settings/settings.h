@@ -64,8 +64,8 @@ void settings_set_path(struct rk_settings *s, const char *path);
 struct rk_settings *settings_copy(const struct rk_settings *s);
 
 /* Read every setting of `s`. RK_USAGE if one contradicts another. */
-RK_CHECKED enum rk_code settings_read_all(const struct rk_settings *s,
-					  struct node_settings *n,
-					  struct rk_error *err);
+[[nodiscard]] enum rk_code settings_read_all(const struct rk_settings *s,
+					     struct node_settings *n,
+					     struct rk_error *err);
 
 #endif /* MEMBER_SETTINGS_SETTINGS_H */

@@ -33,7 +33,7 @@ find_row(const struct settings_lines *l, const char *name)
 		if (strcmp(l->rows[i].name, name) == 0)
 			return &l->rows[i];
 	}
-	return NULL;
+	return nullptr;
 }
 
 static enum rk_code
@@ -43,7 +43,7 @@ add_line(void *user, const struct conf_line *line, struct rk_error *err)
 	struct row *row = find_row(l, line->name);
 
 	(void)err;
-	if (row == NULL) {
+	if (row == nullptr) {
 		l->rows = mem_grow(l->rows, &l->cap, l->count + 1,
 				   sizeof *l->rows);
 		row = &l->rows[l->count++];
@@ -53,7 +53,7 @@ add_line(void *user, const struct conf_line *line, struct rk_error *err)
 	return RK_OK;
 }
 
-/* NULL after an error. */
+/* Null after an error. */
 static struct settings_lines *
 read_lines(const char *path, struct rk_error *err)
 {
@@ -63,7 +63,7 @@ read_lines(const char *path, struct rk_error *err)
 	if (conf_file_read(path, "", add_line, l, err) == RK_OK)
 		return l;
 	settings_lines_free(l);
-	return NULL;
+	return nullptr;
 }
 
 struct settings_lines *
@@ -73,9 +73,9 @@ settings_lines_new(const struct rk_settings *s)
 	struct stat file;
 
 	/* To open a pipe again could block. */
-	if (s == NULL || stat(settings_path(s), &file) < 0 ||
+	if (s == nullptr || stat(settings_path(s), &file) < 0 ||
 	    !S_ISREG(file.st_mode))
-		return NULL;
+		return nullptr;
 	return read_lines(settings_path(s), &ignored);
 }
 
@@ -84,7 +84,7 @@ settings_lines_free(struct settings_lines *l)
 {
 	size_t i;
 
-	if (l == NULL)
+	if (l == nullptr)
 		return;
 	for (i = 0; i < l->count; i++) {
 		mem_free(l->rows[i].name);
@@ -100,7 +100,7 @@ has_row(const struct settings_lines *l, const struct row *row)
 {
 	const struct row *own = find_row(l, row->name);
 
-	return own != NULL && own->values.len == row->values.len &&
+	return own != nullptr && own->values.len == row->values.len &&
 	       memcmp(own->values.data, row->values.data, own->values.len) == 0;
 }
 
@@ -108,15 +108,15 @@ void
 settings_lines_warn(const struct settings_lines *before,
 		    const struct trace *trace)
 {
-	struct bytes names = {.data = NULL};
+	struct bytes names = {};
 	struct settings_lines *now;
 	struct rk_error err;
 	size_t i;
 
-	if (before == NULL)
+	if (before == nullptr)
 		return;
 	now = read_lines(before->path, &err);
-	if (now == NULL) {
+	if (now == nullptr) {
 		trace_line(trace, TRACE_WARNING, "a restart would fail: %s",
 			   err.text);
 		return;
@@ -126,7 +126,7 @@ settings_lines_warn(const struct settings_lines *before,
 			bytes_printf(&names, " %s", now->rows[i].name);
 	}
 	for (i = 0; i < before->count; i++) {
-		if (find_row(now, before->rows[i].name) == NULL)
+		if (find_row(now, before->rows[i].name) == nullptr)
 			bytes_printf(&names, " %s", before->rows[i].name);
 	}
 	if (names.len != 0)

@@ -10,13 +10,13 @@
 
 struct settings_lines;
 
-/* Read the file that was loaded into `s`, for settings_lines_free(). NULL if
- * there is none, or it cannot be read twice. `s` may be NULL. */
+/* Read the file that was loaded into `s`, for settings_lines_free(). Null if
+ * there is none, or it cannot be read twice. `s` may be null. */
 struct settings_lines *settings_lines_new(const struct rk_settings *s);
 void settings_lines_free(struct settings_lines *lines);
 
 /* Read the file again, and warn of the settings that differ from `before`,
- * which may be NULL. */
+ * which may be null. */
 void settings_lines_warn(const struct settings_lines *before,
 			 const struct trace *trace);
 

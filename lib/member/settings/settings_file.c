@@ -19,7 +19,7 @@ struct loading {
 		char *name;
 		char *value;
 		int number;
-	} * firsts;
+	} *firsts;
 	size_t count;
 	size_t cap;
 };

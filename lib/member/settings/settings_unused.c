@@ -52,10 +52,10 @@ is_among(const char *name, const char *names)
 	char word[64];
 
 	snprintf(word, sizeof word, " %s ", name);
-	return strstr(names, word) != NULL;
+	return strstr(names, word) != nullptr;
 }
 
-/* Why a setting means nothing to this member; NULL: it is used. */
+/* Why a setting means nothing to this member; null: it is used. */
 static const char *
 why_useless(const struct node_settings *n, const char *name)
 {
@@ -72,7 +72,7 @@ why_useless(const struct node_settings *n, const char *name)
 		return "without witness";
 	if (!has_certificate && is_among(name, " authors socket-dir "))
 		return "without certificates";
-	return NULL;
+	return nullptr;
 }
 
 void
@@ -99,7 +99,7 @@ rk_settings_check(const struct rk_settings *settings,
 	is_valid = settings_read_all(settings, n, &ignored) == RK_OK;
 	for (i = 0; is_valid && rk_settings_get(settings, i, &s); i++) {
 		why = why_useless(n, s.name);
-		if (why == NULL || strcmp(s.value, s.initial) == 0)
+		if (why == nullptr || strcmp(s.value, s.initial) == 0)
 			continue;
 		snprintf(text, sizeof text, "%s: `%s = %.80s' has no effect %s",
 			 s.origin, s.name, s.value, why);

@@ -18,7 +18,7 @@ struct download {
 	struct downloads *all;
 	struct download *next;
 	struct inbound_stream *stream;
-	struct snapshot_source *source; /* NULL: it is cut off. */
+	struct snapshot_source *source; /* Null: it is cut off. */
 	/* Those of the history at the start. Entries that were forgotten by
 	 * then have none: they are verified as a whole, at sums.begin. */
 	struct sums sums;
@@ -197,7 +197,7 @@ cut_off(struct download *d, const char *why)
 	trace_line(d->node->trace, TRACE_WARNING,
 		   "cut off the download of a snapshot: %s", why);
 	snapshot_source_free(d->source);
-	d->source = NULL;
+	d->source = nullptr;
 }
 
 static bool
@@ -207,7 +207,7 @@ next_piece(void *user, struct bytes *out)
 	struct rk_error err;
 	size_t left, len;
 
-	if (d->source == NULL || d->sent == snapshot_source_bytes(d->source))
+	if (d->source == nullptr || d->sent == snapshot_source_bytes(d->source))
 		return false;
 	if (d->sent >= d->read && d->retry_ms == 0 && read_next(d, &err)) {
 		cut_off(d, err.text);
@@ -255,8 +255,8 @@ downloads_held(const struct downloads *all)
 	uint64_t held = all->opening > 0 ? 0 : UINT64_MAX;
 	const struct download *d;
 
-	for (d = all->first; d != NULL; d = d->next) {
-		if (d->source != NULL && position(d) < held)
+	for (d = all->first; d != nullptr; d = d->next) {
+		if (d->source != nullptr && position(d) < held)
 			held = position(d);
 	}
 	return held;
@@ -284,8 +284,8 @@ downloads_tick(const struct downloads *all)
 {
 	struct download *d;
 
-	for (d = all->first; d != NULL; d = d->next) {
-		if (d->source != NULL)
+	for (d = all->first; d != nullptr; d = d->next) {
+		if (d->source != nullptr)
 			limit_holding(d);
 		if (d->retry_ms != 0 && d->node->now_ms >= d->retry_ms) {
 			d->retry_ms = 0;

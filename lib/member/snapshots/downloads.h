@@ -32,10 +32,10 @@ struct downloads {
 /* Prepare to send `source` from the offset `from` on. Takes `source`, even
  * after a failure. RK_ABSENT: the entries there are forgotten, and cannot be
  * verified. RK_CORRUPT: they are damaged. */
-RK_CHECKED enum rk_code download_new(struct node *n,
-				     struct snapshot_source *source,
-				     uint64_t from, struct download **d,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code download_new(struct node *n,
+					struct snapshot_source *source,
+					uint64_t from, struct download **d,
+					struct rk_error *err);
 
 /* Answer `r` with the download. Consumes both. */
 void download_start(struct download *d, struct downloads *all,

@@ -37,8 +37,8 @@ schedule(struct node *n, const struct erased *one)
 {
 	struct erasing *e = n->erasing;
 
-	if (erased_find(&n->erasures.done, one->index) != NULL ||
-	    erased_find(&e->todo, one->index) != NULL)
+	if (erased_find(&n->erasures.done, one->index) != nullptr ||
+	    erased_find(&e->todo, one->index) != nullptr)
 		return;
 	erased_add(&e->todo, one);
 	e->is_noted = false;
@@ -49,7 +49,7 @@ erase_encode(const struct node *n, struct bytes *out)
 {
 	const struct erased_list *done = &n->erasures.done;
 	rk_index first = history_first(machine_history(n->machine));
-	struct erased_list list = {.count = 0};
+	struct erased_list list = {};
 	size_t i;
 
 	for (i = 0; i < done->count; i++) {
@@ -81,7 +81,7 @@ report_space(struct node *n, enum rk_code rc, const struct rk_error *err)
 	space_note(n, &n->erasures.is_unnoted,
 		   rc == RK_REJECTED &&
 			   n->erasing->learnt > machine_applied(n->machine),
-		   rc ? err->text : NULL);
+		   rc ? err->text : nullptr);
 	return rc;
 }
 
@@ -123,7 +123,7 @@ measure_one(struct node *n, struct erased *e, struct rk_error *err)
 	enum rk_code rc;
 
 	/* Its line may be overwritten already, perhaps in part. */
-	if (noted != NULL) {
+	if (noted != nullptr) {
 		*e = *noted;
 		return RK_OK;
 	}
@@ -189,7 +189,7 @@ overwrite(struct node *n, size_t count, struct rk_error *err)
 
 	for (i = 0; i < e->todo.count; i++) {
 		if (e->todo.items[i].has_crc32c &&
-		    erased_find(&e->noted, e->todo.items[i].index) == NULL)
+		    erased_find(&e->noted, e->todo.items[i].index) == nullptr)
 			erased_add(&e->noted, &e->todo.items[i]);
 	}
 	/* Only once, as the disk may be full by the next step. */
@@ -226,7 +226,7 @@ handle_result(struct node *n, enum rk_code rc, struct rk_error *err)
 	 * the entries after it. The leader must not count on it. */
 	if (n->settings.witness != 0)
 		space_note(n, &n->erasures.is_unnoted, rc == RK_REJECTED,
-			   rc ? err->text : NULL);
+			   rc ? err->text : nullptr);
 	if (rc == RK_REJECTED) {
 		e->retry_ms = n->now_ms + RETRY_MS;
 	} else if (rc == RK_CORRUPT) {
@@ -270,7 +270,7 @@ awaits_repair(struct node *n, size_t count)
 		if (sums_block_end(e->offset) < erased_end(e) &&
 		    history_check(machine_history(n->machine), e->offset,
 				  erased_end(e), &ignored))
-			return scrub_trouble(n) == NULL;
+			return scrub_trouble(n) == nullptr;
 	}
 	return false;
 }
@@ -328,16 +328,16 @@ erase_pending(struct node *n)
 static enum rk_code
 schedule_listed(struct node *n, const struct line *line, struct rk_error *err)
 {
-	struct erased_list list = {.count = 0};
-	struct bytes data = {0};
-	json_t *root = NULL;
+	struct erased_list list = {};
+	struct bytes data = {};
+	json_t *root = nullptr;
 	enum rk_code rc;
 	size_t i;
 
 	line_decode_data(line, &data);
 	rc = json_read((struct slice){data.data, data.len}, LIMIT_JSON_BYTES,
 		       &root, err);
-	if (!rc && json_object_get(root, ERASED_KEY) != NULL)
+	if (!rc && json_object_get(root, ERASED_KEY) != nullptr)
 		rc = erased_decode(json_object_get(root, ERASED_KEY), &list,
 				   err);
 	for (i = 0; i < list.count && !rc; i++) {
@@ -353,7 +353,7 @@ schedule_listed(struct node *n, const struct line *line, struct rk_error *err)
 void
 erase_applied(struct node *n, struct slice lines, rk_index from, rk_index end)
 {
-	struct line line = {0};
+	struct line line = {};
 	enum rk_code rc = RK_OK;
 	struct rk_error err;
 	size_t at;
@@ -392,7 +392,7 @@ may_be_in_log(const struct node *n, const struct snapshot_header *h,
 		return true;
 	for (i = 0; i < list->count && !found; i++)
 		found = erased_find(&n->erasures.done, list->items[i].index) ==
-			NULL;
+			nullptr;
 	return found && h->erased.len > 0;
 }
 
@@ -400,7 +400,7 @@ bool
 erase_from_snapshot(struct node *n, const struct snapshot_header *h)
 {
 	rk_index applied = machine_applied(n->machine);
-	struct erased_list list = {.count = 0};
+	struct erased_list list = {};
 	struct erasing *e = n->erasing;
 	struct rk_error ignored; /* The header is checked again later. */
 	bool is_due;
@@ -430,7 +430,7 @@ erase_from_snapshot(struct node *n, const struct snapshot_header *h)
 void
 erase_install(struct node *n, const struct snapshot_header *h)
 {
-	struct erased_list list = {.count = 0};
+	struct erased_list list = {};
 	struct rk_error err;
 
 	if (snapshot_header_erased(h, &list, &err)) {
@@ -441,7 +441,7 @@ erase_install(struct node *n, const struct snapshot_header *h)
 	n->erasures.done = list;
 	n->erasing->todo.count = n->erasing->stepped = 0;
 	if (n->settings.witness == 0)
-		space_note(n, &n->erasures.is_unnoted, false, NULL);
+		space_note(n, &n->erasures.is_unnoted, false, nullptr);
 	n->erasing->is_under_way = false;
 	n->erasing->is_used = h->erased.len > 0;
 }
@@ -490,8 +490,8 @@ erase_segments(struct node *n)
 bool
 erase_has_entry(const struct node *n, rk_index index)
 {
-	return erased_find(&n->erasures.done, index) != NULL ||
-	       erased_find(&n->erasing->todo, index) != NULL;
+	return erased_find(&n->erasures.done, index) != nullptr ||
+	       erased_find(&n->erasing->todo, index) != nullptr;
 }
 
 bool

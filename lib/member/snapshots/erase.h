@@ -17,9 +17,9 @@
 
 /* At startup: load the erased entries of the snapshot `h`, and resume an
  * erasure that a crash interrupted. */
-RK_CHECKED enum rk_code erase_resume(struct node *n,
-				     const struct snapshot_header *h,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code erase_resume(struct node *n,
+					const struct snapshot_header *h,
+					struct rk_error *err);
 void erase_open(struct node *n);
 void erase_close(struct node *n);
 

@@ -19,7 +19,7 @@ fetch_parse_id(const char *id, struct log_end *last)
 {
 	const char *dash = strchr(id, '-');
 
-	return dash != NULL &&
+	return dash != nullptr &&
 	       bytes_parse_u64(id, (size_t)(dash - id), LIMIT_NUMBER,
 			       &last->index) &&
 	       bytes_parse_u64(dash + 1, strlen(dash + 1), LIMIT_NUMBER,
@@ -33,7 +33,7 @@ fetch_parse_range(const char *range, uint64_t total, uint64_t *from)
 	size_t len;
 
 	*from = 0;
-	if (range == NULL || strncmp(range, unit, strlen(unit)) != 0)
+	if (range == nullptr || strncmp(range, unit, strlen(unit)) != 0)
 		return FETCH_ALL;
 	range += strlen(unit);
 	len = strlen(range);
@@ -105,10 +105,10 @@ done_list(struct node *n, void *job, struct rk_error *err)
 	if (n->ending.is_closing)
 		; /* inbound_close() answers all open requests. */
 	else if (err->code)
-		reply_problem(n, l->request, PROBLEM_INTERNAL, NULL, "%s",
+		reply_problem(n, l->request, PROBLEM_INTERNAL, nullptr, "%s",
 			      err->text);
 	else if (!l->all && l->count == 0)
-		reply_problem(n, l->request, PROBLEM_NOT_FOUND, NULL,
+		reply_problem(n, l->request, PROBLEM_NOT_FOUND, nullptr,
 			      "there is no snapshot");
 	else
 		reply_send(n, l->request, 200, "application/json", &l->body);
@@ -179,7 +179,7 @@ refuse(struct node *n, struct inbound_request *r, const struct rk_error *err)
 	reply_problem(n, r,
 		      err->code == RK_ABSENT ? PROBLEM_NOT_FOUND
 					     : PROBLEM_INTERNAL,
-		      NULL, "%s", err->text);
+		      nullptr, "%s", err->text);
 }
 
 /* Send the snapshot from the requested offset. May take o->source. */
@@ -202,15 +202,15 @@ serve(struct node *n, struct open_job *o)
 	snprintf(text, sizeof text, "\"%s\"", id);
 	inbound_add_header(r, "ETag", text);
 	inbound_add_header(r, "Accept-Ranges", "bytes");
-	if (match != NULL && !field_has_tag(match, text, FIELD_STRONG)) {
-		reply_problem(n, r, PROBLEM_CONDITION, NULL,
+	if (match != nullptr && !field_has_tag(match, text, FIELD_STRONG)) {
+		reply_problem(n, r, PROBLEM_CONDITION, nullptr,
 			      "If-Match does not name snapshot %s", id);
 		return;
 	}
 	status = field_has_tag(none, text, FIELD_WEAK) ? 304 : 200;
 	range = fetch_parse_range(inbound_header(r, "Range"), total, &from);
 	if (status == 304 || inbound_method(r) == INBOUND_HEAD ||
-	    (only != NULL && strcmp(only, text) != 0)) {
+	    (only != nullptr && strcmp(only, text) != 0)) {
 		/* Otherwise the client could be resuming a different
 		 * snapshot. */
 		range = FETCH_ALL;
@@ -219,12 +219,12 @@ serve(struct node *n, struct open_job *o)
 	if (range == FETCH_PAST) {
 		snprintf(text, sizeof text, "bytes */%" PRIu64, total);
 		inbound_add_header(r, "Content-Range", text);
-		reply_problem(n, r, PROBLEM_RANGE, NULL,
+		reply_problem(n, r, PROBLEM_RANGE, nullptr,
 			      "snapshot %s has %" PRIu64 " bytes", id, total);
 		return;
 	}
 	rc = download_new(n, o->source, from, &d, &err);
-	o->source = NULL;
+	o->source = nullptr;
 	if (rc) {
 		refuse(n, r, &err);
 		return;

@@ -35,7 +35,7 @@ enum fetch_range {
 	FETCH_PAST, /* It begins after the end. */
 };
 
-/* Read a Range header for `total` bytes; `range` is NULL if there is none. Only
+/* Read a Range header for `total` bytes; `range` is null if there is none. Only
  * `bytes=N-` is supported. */
 enum fetch_range fetch_parse_range(const char *range, uint64_t total,
 				   uint64_t *from);

@@ -57,7 +57,7 @@ struct landmark {
 };
 
 struct installs {
-	struct snapshot_sink *sink;   /* NULL: nothing is being received. */
+	struct snapshot_sink *sink;   /* Null: nothing is being received. */
 	struct message_snapshot what; /* The snapshot that the sink receives. */
 	bool finishing;               /* All bytes are received; verifying. */
 	struct landmark landmark;     /* Valid if finishing. */
@@ -102,9 +102,9 @@ landmark_find(struct node *n)
 static bool
 landmark_is_missing(const struct landmark *l, const struct snapshot_sink *sink)
 {
-	struct archive_cursor c = {.archive = NULL};
+	struct archive_cursor c = {};
 	struct archive a;
-	struct slice text = {0};
+	struct slice text = {};
 	struct rk_error ignored;
 	struct line line;
 	bool differs = l->is_disputed;
@@ -143,7 +143,7 @@ static void
 close_sink(struct installs *i)
 {
 	snapshot_sink_free(i->sink);
-	i->sink = NULL;
+	i->sink = nullptr;
 }
 
 /* ---- replies ---- */
@@ -238,7 +238,7 @@ take_reply(struct installs *i)
 {
 	struct message reply = i->reply;
 
-	i->reply = (struct message){0};
+	i->reply = (struct message){};
 	return reply;
 }
 
@@ -281,7 +281,7 @@ done_finish(struct node *n, void *job, struct rk_error *err)
 		return;
 	}
 	i->finishing = false;
-	i->sink = NULL;
+	i->sink = nullptr;
 	if (f->in_history)
 		n->apply.is_paused = false;
 	snapshot_sink_free(f->sink);
@@ -297,7 +297,7 @@ run_store_bare(void *job, const char *dir, struct rk_error *err)
 {
 	struct finish_job *f = job;
 
-	return snapshot_take(dir, NULL, &f->header, err);
+	return snapshot_take(dir, nullptr, &f->header, err);
 }
 
 /* The header replaces the entry that erases data, if there is one. So it waits
@@ -311,7 +311,7 @@ store_bare(struct node *n)
 
 	if (erasures_taint_log(&n->erasures))
 		return;
-	i->bare = (struct snapshot_header){0};
+	i->bare = (struct snapshot_header){};
 	node_submit(n, run_store_bare, done_finish, &f, sizeof f);
 }
 
@@ -354,7 +354,7 @@ should_reuse_history(const struct node *n, uint64_t total_bytes)
 	const struct history *h = machine_history(n->machine);
 
 	return n->installs->switches == 0 && !machine_is_pending(n->machine) &&
-	       scrub_trouble(n) == NULL &&
+	       scrub_trouble(n) == nullptr &&
 	       history_bytes(h) - history_beginning(h)->offset >
 		       total_bytes / 12;
 }
@@ -364,12 +364,12 @@ open_sink(struct node *n, const struct message *m, struct rk_error *err)
 {
 	struct history *h = machine_history(n->machine);
 	const struct message_snapshot *s = &m->as.snapshot;
-	struct snapshot_history own = {.path = NULL};
+	struct snapshot_history own = {};
 	struct installs *i = n->installs;
 	enum rk_code rc = RK_OK;
 	bool reuses;
 
-	if (i->sink != NULL && is_same(i, s))
+	if (i->sink != nullptr && is_same(i, s))
 		return RK_OK;
 	/* The core has checked that this snapshot is from the current
 	 * leader. */
@@ -387,8 +387,8 @@ open_sink(struct node *n, const struct message *m, struct rk_error *err)
 		history_sums(h, own.bytes, own.crc32c, &own.sums);
 	if (!rc)
 		rc = snapshot_sink_open(n->dir, s->meta.last, s->total_bytes,
-					s->total_crc32c, reuses ? &own : NULL,
-					&i->sink, err);
+					s->total_crc32c,
+					reuses ? &own : nullptr, &i->sink, err);
 	parts_close(&own.parts);
 	sums_close(&own.sums);
 	if (rc)
@@ -488,7 +488,7 @@ measure_lack(const struct node *n)
 	uint64_t rest = i->what.total_bytes - snapshot_sink_offset(i->sink);
 	uint64_t free_bytes, disk_bytes;
 
-	if (snapshot_sink_header(i->sink) == NULL ||
+	if (snapshot_sink_header(i->sink) == nullptr ||
 	    !file_space(n->dir, &free_bytes, &disk_bytes) ||
 	    rest <= free_bytes || file_may_compress(n->dir))
 		return 0;
@@ -508,9 +508,9 @@ write_chunk(struct node *n, uint64_t offset, struct slice data,
 	struct slice head = data;
 
 	i->lacking_bytes = 0;
-	if (is_next && snapshot_sink_header(i->sink) == NULL) {
+	if (is_next && snapshot_sink_header(i->sink) == nullptr) {
 		newline = memchr(data.data, '\n', data.len);
-		if (newline != NULL)
+		if (newline != nullptr)
 			head.len = (size_t)(newline + 1 - data.data);
 		if (snapshot_sink_write(i->sink, offset, head, err))
 			return err->code;
@@ -521,8 +521,8 @@ write_chunk(struct node *n, uint64_t offset, struct slice data,
 	if (snapshot_sink_write(i->sink, offset, data, err))
 		return err->code;
 	/* A part of the header takes no space. */
-	if (snapshot_sink_header(i->sink) != NULL)
-		space_note(n, &n->apply.is_unreceived, false, NULL);
+	if (snapshot_sink_header(i->sink) != nullptr)
+		space_note(n, &n->apply.is_unreceived, false, nullptr);
 	return RK_OK;
 }
 
@@ -561,7 +561,7 @@ install_chunk(struct node *n, const struct message *m,
 	rc = open_sink(n, m, &err);
 	if (!rc)
 		rc = write_chunk(n, s->offset, data, &err);
-	if (!rc && snapshot_sink_header(i->sink) != NULL &&
+	if (!rc && snapshot_sink_header(i->sink) != nullptr &&
 	    erase_from_snapshot(n, snapshot_sink_header(i->sink)) &&
 	    snapshot_sink_is_history(i->sink)) {
 		/* The erasure has changed the history's checksum. */
@@ -570,7 +570,7 @@ install_chunk(struct node *n, const struct message *m,
 		return;
 	}
 	if (!rc && snapshot_sink_offset(i->sink) >= s->total_bytes &&
-	    snapshot_sink_header(i->sink) != NULL)
+	    snapshot_sink_header(i->sink) != nullptr)
 		rc = erasing_admit(n->dir, snapshot_sink_header(i->sink), &err);
 	if (!rc && i->lacking_bytes != 0)
 		rc = error_set(&err, RK_REJECTED,
@@ -601,14 +601,14 @@ struct switch_job {
 	struct snapshot_header header;
 	rk_index least;  /* Older snapshots contain erased data. */
 	uint64_t in_use; /* The old history is read from this byte on. */
-	struct machine *machine; /* NULL after a failure. */
+	struct machine *machine; /* Null after a failure. */
 };
 
 static enum rk_code
 run_switch(void *job, const char *dir, struct rk_error *err)
 {
 	struct switch_job *s = job;
-	struct sums sums = {.bytes = 0};
+	struct sums sums = {};
 	struct rk_error ignored;
 	enum rk_code rc;
 	bool has_sums;
@@ -616,7 +616,7 @@ run_switch(void *job, const char *dir, struct rk_error *err)
 	snapshot_sums_load(dir, &sums);
 	has_sums = snapshot_has_sums(&s->header, &sums) &&
 		   sums.begin.offset == s->header.begin.offset;
-	rc = from_snapshot_open(dir, &s->header, has_sums ? &sums : NULL,
+	rc = from_snapshot_open(dir, &s->header, has_sums ? &sums : nullptr,
 				&s->machine, err);
 	sums_close(&sums);
 	if (rc)
@@ -644,7 +644,7 @@ swap_machine(struct node *n, struct switch_job *s)
 
 	machine_free(n->machine);
 	n->machine = s->machine;
-	s->machine = NULL;
+	s->machine = nullptr;
 	scrub_restart(n);
 	assert(machine_applied(n->machine) == ev.as.applied);
 	n->apply.retry_ms = 0;
@@ -653,7 +653,7 @@ swap_machine(struct node *n, struct switch_job *s)
 	n->apply.is_paused = false;
 	trace_line(n->trace, TRACE_INFO, "installed the snapshot at %" PRIu64,
 		   ev.as.applied);
-	node_step(n, &ev, NULL);
+	node_step(n, &ev, nullptr);
 }
 
 static void
@@ -696,10 +696,10 @@ install_switch(struct node *n, const struct effect_snapshot_install *install,
 	       struct snapshot_header *header)
 {
 	struct installs *i = n->installs;
-	struct switch_job s = {.machine = NULL};
+	struct switch_job s = {};
 
 	/* The core installs only a snapshot that was reported to it. */
-	assert(header != NULL);
+	assert(header != nullptr);
 	assert(header->meta.last.index == install->meta.last.index);
 	n->apply.is_paused = true;
 	snapshot_replaced(n);
@@ -718,7 +718,7 @@ install_switch(struct node *n, const struct effect_snapshot_install *install,
 	s.in_use = snapshot_first_read(n);
 	i->switches++;
 	s.header = *header;
-	*header = (struct snapshot_header){0}; /* Now `s` owns it. */
+	*header = (struct snapshot_header){}; /* Now `s` owns it. */
 	node_submit(n, run_switch, done_switch, &s, sizeof s);
 }
 
@@ -732,7 +732,7 @@ install_tick(struct node *n)
 	 * snapshot. */
 	if (n->apply.is_unreceived &&
 	    machine_applied(n->machine) >= i->refused_index)
-		space_note(n, &n->apply.is_unreceived, false, NULL);
+		space_note(n, &n->apply.is_unreceived, false, nullptr);
 	if (i->bare.meta.last.index != 0)
 		store_bare(n);
 	if (i->check_ms != 0 && i->check_ms <= n->now_ms)
@@ -760,7 +760,7 @@ install_yield(struct node *n)
 {
 	struct installs *i = n->installs;
 
-	if (i->sink == NULL || !snapshot_sink_is_history(i->sink))
+	if (i->sink == nullptr || !snapshot_sink_is_history(i->sink))
 		return;
 	assert(!i->finishing);
 	close_sink(i);
@@ -772,8 +772,8 @@ install_forget(struct node *n)
 	struct installs *i = n->installs;
 	struct rk_error err;
 
-	if (i->finishing ||
-	    (i->sink != NULL && i->what.meta.last.index > core_commit(n->core)))
+	if (i->finishing || (i->sink != nullptr &&
+			     i->what.meta.last.index > core_commit(n->core)))
 		return;
 	close_sink(i);
 	/* If this fails, the file merely wastes space. */
@@ -786,7 +786,7 @@ install_progress(const struct node *n, uint64_t *offset, uint64_t *bytes)
 {
 	const struct installs *i = n->installs;
 
-	if (i->sink == NULL)
+	if (i->sink == nullptr)
 		return false;
 	*bytes = i->what.total_bytes;
 	/* While it is finishing, the sink belongs to the janitor. */

@@ -323,7 +323,7 @@ reclaim_tick(struct node *n)
 		refill(n);
 	if (r->stage == RECLAIM_RESERVE && !r->is_busy) {
 		become(n, RECLAIM_NOTHING);
-		space_note(n, &n->is_reserve_spent, false, NULL);
+		space_note(n, &n->is_reserve_spent, false, nullptr);
 		if (r->is_behind)
 			reclaim_begin(n, 0);
 	}
@@ -344,7 +344,8 @@ const char *
 reclaim_waits_for(const struct node *n)
 {
 	if (n->reclaim->stage == RECLAIM_NOTHING)
-		return shrink_is_pending(n) ? "old files to be removed" : NULL;
+		return shrink_is_pending(n) ? "old files to be removed"
+					    : nullptr;
 	if (!reclaim_needs_snapshot(n))
 		return "old files to be removed";
 	if (history_is_unread(machine_history(n->machine)))

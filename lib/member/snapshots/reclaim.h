@@ -43,7 +43,7 @@ bool reclaim_has_job(const struct node *n);
 /* A snapshot from the leader replaces the history. */
 void reclaim_replaced(struct node *n);
 
-/* A description of what reclaiming is waiting for; NULL if it is done. */
+/* A description of what reclaiming is waiting for; null if it is done. */
 const char *reclaim_waits_for(const struct node *n);
 
 void reclaim_open(struct node *n);

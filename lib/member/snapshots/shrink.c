@@ -104,7 +104,7 @@ has_lagging_member(const struct node *n)
 static bool
 must_wait(const struct node *n)
 {
-	return scrub_trouble(n) != NULL || n->owed.index != 0 ||
+	return scrub_trouble(n) != nullptr || n->owed.index != 0 ||
 	       diverged_last(n) != 0 || n->apply.is_paused ||
 	       n->erasing->stage != ERASING_NOTHING || space_is_out(n) ||
 	       has_lagging_member(n);
@@ -152,7 +152,7 @@ run_measure(void *job, const char *dir, struct rk_error *err)
 
 	m->is_large = file_disk_usage(path_join(dir, LOG_DIR_NAME).text) >=
 		      m->least_bytes;
-	return m->is_large ? run_spares(NULL, dir, err) : RK_OK;
+	return m->is_large ? run_spares(nullptr, dir, err) : RK_OK;
 }
 
 static void
@@ -170,7 +170,7 @@ done_measure(struct node *n, void *job, struct rk_error *err)
 {
 	const struct measure_job *m = job;
 
-	done_spares(n, NULL, err);
+	done_spares(n, nullptr, err);
 	if (err->code || !m->is_large || n->ending.is_closing)
 		return;
 	n->shrink->segment = log_map_newest(n->map);

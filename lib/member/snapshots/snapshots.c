@@ -248,7 +248,7 @@ run_take(void *job, const char *dir, struct rk_error *err)
 	/* Save the checksums first: they are valid for the previous snapshot,
 	 * too. Without them the next startup reads the history. */
 	(void)!snapshot_sums_save(dir, &t->sums, &ignored);
-	if (snapshot_take(dir, NULL, &t->header, err))
+	if (snapshot_take(dir, nullptr, &t->header, err))
 		return err->code;
 	if (!t->keeps_all)
 		t->prune_err.code =
@@ -266,13 +266,13 @@ static void
 answer(struct node *n, struct inbound_request *r,
        const struct snapshot_header *h, const struct rk_error *err)
 {
-	struct bytes body = {0};
+	struct bytes body = {};
 
 	if (err->code) {
 		reply_problem(n, r,
 			      err->code == RK_REJECTED ? PROBLEM_DISK_FULL
 						       : PROBLEM_INTERNAL,
-			      NULL, "%s", err->text);
+			      nullptr, "%s", err->text);
 		return;
 	}
 	fetch_encode(&body, h);
@@ -296,7 +296,7 @@ note_taken(struct node *n, const struct take_job *t)
 	if (t->prune_err.code)
 		trace_line(n->trace, TRACE_WARNING, "%s", t->prune_err.text);
 	/* The core ignores it if a newer snapshot was installed meanwhile. */
-	node_step(n, &ev, NULL);
+	node_step(n, &ev, nullptr);
 }
 
 static void
@@ -360,7 +360,7 @@ answer_at_once(struct node *n)
 		if (machine_applied(n->machine) != 0)
 			fetch_list(n, r, false);
 		else
-			reply_problem(n, r, PROBLEM_CONFLICT, NULL,
+			reply_problem(n, r, PROBLEM_CONFLICT, nullptr,
 				      "nothing has been applied yet");
 	}
 }
@@ -453,14 +453,14 @@ take(struct node *n)
 	if (!s->wanted) {
 		t.requests = s->waiting;
 		t.request_count = s->waiting_count;
-		s->waiting = NULL;
+		s->waiting = nullptr;
 		s->waiting_count = s->waiting_cap = 0;
 		s->urgent = false;
 	}
 	/* The job either syncs these bytes or stops the member. */
 	if (!t.flush_err.code)
 		s->synced = snapshot_end(&s->due);
-	s->due = (struct snapshot_header){0};
+	s->due = (struct snapshot_header){};
 	s->taking = true;
 	install_forget(n);
 	node_submit(n, run_take, done_take, &t, sizeof t);
@@ -610,8 +610,8 @@ compact(struct node *n)
 	char **files;
 	size_t count;
 
-	s->compact = (struct log_end){0};
-	if (node_step(n, &ev, NULL))
+	s->compact = (struct log_end){};
+	if (node_step(n, &ev, nullptr))
 		return; /* The log was replaced by a snapshot meanwhile. */
 	log_map_compact(n->map, ev.as.compacted.index, &files, &count);
 	trace_line(n->trace, TRACE_DEBUG,
@@ -635,7 +635,7 @@ snapshot_handle(struct node *n, struct inbound_request *r)
 {
 	const char *id = reply_request_parameter(r);
 
-	if (id != NULL)
+	if (id != nullptr)
 		fetch_one(n, &n->snapshots->downloads, r, id);
 	else
 		fetch_list(n, r, true);

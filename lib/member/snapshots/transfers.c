@@ -136,8 +136,8 @@ struct share {
 	bool is_stale; /* Stale: not for new transfers. */
 	/* The janitor is opening it; `source` is not valid yet. */
 	bool opening;
-	struct snapshot_source *source; /* NULL after a failure. */
-	struct rk_error err;            /* Why `source` is NULL. */
+	struct snapshot_source *source; /* Null after a failure. */
+	struct rk_error err;            /* Why `source` is null. */
 };
 
 static void
@@ -180,7 +180,7 @@ share_use(struct node *n, struct log_end last)
 	struct share **list = &n->transfers->shares;
 	struct share *s;
 
-	for (s = *list; s != NULL; s = s->next) {
+	for (s = *list; s != nullptr; s = s->next) {
 		if (s->last.index == last.index && s->last.term == last.term &&
 		    !s->err.code && !s->is_stale) {
 			s->users++;
@@ -212,7 +212,7 @@ share_bare(struct node *n, const struct snapshot_meta *meta)
 	 * configuration does that, which is known once it is applied. */
 	if (n->erasing->is_used || erase_is_due(n) ||
 	    machine_applied(n->machine) <= meta->configuration.index)
-		erased_encode(&(struct erased_list){.count = 0}, &h.erased);
+		erased_encode(&(struct erased_list){}, &h.erased);
 	*s = (struct share){.next = n->transfers->shares,
 			    .users = 1,
 			    .is_stale = true,
@@ -267,7 +267,7 @@ static void
 cancel_chunks(struct transfer *t)
 {
 	t->is_in_step = false;
-	while (t->chunks != NULL)
+	while (t->chunks != nullptr)
 		outbound_cancel(t->chunks->call);
 }
 
@@ -323,7 +323,7 @@ back_off(struct node *n, struct transfer *t, enum rk_code code, const char *why)
 	uint64_t pause_ms = RETRY_MIN_MS << t->failures;
 
 	cancel_chunks(t);
-	t->pace = (struct pace){.extra_bytes = 0};
+	t->pace = (struct pace){};
 	if (n->now_ms >= f->until_ms || f->code != code)
 		trace_line(n->trace, TRACE_WARNING,
 			   "snapshot to member %" PRIu64 ": %s", t->what.peer,
@@ -353,7 +353,7 @@ step_sent(struct node *n, const struct transfer *t,
 						.outcome = outcome,
 						.match = match}};
 
-	node_step(n, &ev, NULL);
+	node_step(n, &ev, nullptr);
 }
 
 static bool
@@ -377,7 +377,7 @@ handle_reply(struct node *n, struct transfer *t, const struct sent_chunk *c,
 	/* For the core, the whole transfer is one request. This step may reveal
 	 * a newer term, or make the core start another transfer instead. */
 	m->request = t->what.request;
-	node_step(n, &ev, NULL);
+	node_step(n, &ev, nullptr);
 	if (t->state != TRANSFER_SENDING)
 		return;
 	if (reply->installed) {
@@ -476,7 +476,7 @@ on_reply(void *user, struct outbound_call *call,
 static uint64_t
 next_offset(const struct transfer *t)
 {
-	return t->chunks != NULL ? t->chunks->end : t->offset;
+	return t->chunks != nullptr ? t->chunks->end : t->offset;
 }
 
 static struct message
@@ -509,7 +509,8 @@ waits_for_link(const struct node *n, const struct transfer *t)
 {
 	const char *url = members_url(n, t->what.peer);
 
-	return !t->is_near || (url != NULL && outbound_is_narrow(n->out, url));
+	return !t->is_near ||
+	       (url != nullptr && outbound_is_narrow(n->out, url));
 }
 
 /* When the next chunk may be sent; 0: not before a reply. */
@@ -521,9 +522,9 @@ chunk_due_ms(const struct node *n, const struct transfer *t)
 	uint64_t due_ms = n->now_ms, count = 0;
 	const struct sent_chunk *c;
 
-	for (c = t->chunks; c != NULL; c = c->next)
+	for (c = t->chunks; c != nullptr; c = c->next)
 		count++;
-	if (t->chunks != NULL) {
+	if (t->chunks != nullptr) {
 		if (!t->is_in_step || !waits_for_link(n, t) ||
 		    count >= s->max_inflight_requests ||
 		    bytes >= s->max_inflight_bytes ||
@@ -556,16 +557,16 @@ send_chunk(struct node *n, struct transfer *t)
 	uint64_t rate = n->settings.snapshot_bytes_per_second;
 	struct exchange_request request = {
 		.stall_ms = n->settings.core.request_timeout_ms,
-		.order = t->chunks != NULL ? OUTBOUND_MUST_FOLLOW
-					   : OUTBOUND_ANY_ORDER,
+		.order = t->chunks != nullptr ? OUTBOUND_MUST_FOLLOW
+					      : OUTBOUND_ANY_ORDER,
 		.done = on_reply};
 	const uint64_t offset = next_offset(t);
 	struct sent_chunk *c;
-	struct bytes chunk = {0};
+	struct bytes chunk = {};
 	struct rk_error err;
 	struct message m;
 
-	if (members_url(n, t->what.peer) == NULL) {
+	if (members_url(n, t->what.peer) == nullptr) {
 		back_off(n, t, RK_UNREACHABLE, "its address is not known");
 		return;
 	}
@@ -658,7 +659,7 @@ transfers_restart(struct node *n)
 			become(t, TRANSFER_FAILED);
 	}
 	/* The payloads have changed, so new transfers must reopen them. */
-	for (s = all->shares; s != NULL; s = s->next)
+	for (s = all->shares; s != nullptr; s = s->next)
 		s->is_stale = true;
 }
 
@@ -714,7 +715,7 @@ transfers_tick(struct node *n)
 		advance(n, t);
 		if (t->state == TRANSFER_FAILED) {
 			become(t, TRANSFER_OVER);
-			step_sent(n, t, SNAPSHOT_FAILED, (struct log_end){0});
+			step_sent(n, t, SNAPSHOT_FAILED, (struct log_end){});
 			continue; /* The next iteration frees it. */
 		}
 		i++;
@@ -750,7 +751,7 @@ find_sending(const struct transfers *all, rk_id peer)
 		    all->items[i]->state == TRANSFER_SENDING)
 			return all->items[i];
 	}
-	return NULL;
+	return nullptr;
 }
 
 bool
@@ -759,7 +760,7 @@ transfers_progress(const struct node *n, rk_id peer, uint64_t *offset,
 {
 	const struct transfer *t = find_sending(n->transfers, peer);
 
-	if (t == NULL)
+	if (t == nullptr)
 		return false;
 	*offset = t->offset;
 	*bytes = snapshot_source_bytes(t->share->source);
@@ -771,5 +772,5 @@ transfers_rate(const struct node *n, rk_id peer)
 {
 	const struct transfer *t = find_sending(n->transfers, peer);
 
-	return t != NULL ? pace_rate(&t->pace, n->now_ms) : 0;
+	return t != nullptr ? pace_rate(&t->pace, n->now_ms) : 0;
 }

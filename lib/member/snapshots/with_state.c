@@ -9,7 +9,7 @@
 bool
 with_state_is_asked(const struct node *n, const struct inbound_request *r)
 {
-	return n->feed != NULL && inbound_switch(r, "state");
+	return n->feed != nullptr && inbound_switch(r, "state");
 }
 
 enum rk_code

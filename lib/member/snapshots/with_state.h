@@ -18,9 +18,9 @@ bool with_state_is_asked(const struct node *n, const struct inbound_request *r);
 /* Add the state in `dir` to `source`, if that needs one. Slow; any thread.
  * RK_ABSENT: it is newer than the snapshot. RK_REJECTED: there is none that
  * fits. */
-RK_CHECKED enum rk_code with_state_add(const char *dir,
-				       struct snapshot_source *source,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code with_state_add(const char *dir,
+					  struct snapshot_source *source,
+					  struct rk_error *err);
 
 /* After RK_REJECTED from with_state_add(): answer `r`, and have the machine
  * save its state again. */

@@ -40,11 +40,11 @@ bool
 witness_snapshot_collect(struct bytes *head, struct slice data)
 {
 	const uint8_t *end =
-		data.len != 0 ? memchr(data.data, '\n', data.len) : NULL;
+		data.len != 0 ? memchr(data.data, '\n', data.len) : nullptr;
 
 	bytes_append(head, data.data,
-		     end != NULL ? (size_t)(end + 1 - data.data) : data.len);
-	return end != NULL || head->len > LIMIT_SNAPSHOT_HEAD_BYTES;
+		     end != nullptr ? (size_t)(end + 1 - data.data) : data.len);
+	return end != nullptr || head->len > LIMIT_SNAPSHOT_HEAD_BYTES;
 }
 
 static struct snapshot_header
@@ -85,7 +85,7 @@ witness_snapshot_decode(struct node *n, const struct bytes *head,
 	 * one has been passed. A start that asks for a header has no machine
 	 * yet. */
 	if (whole.erased.len != 0 &&
-	    (n->machine == NULL ||
+	    (n->machine == nullptr ||
 	     whole.meta.configuration.index > machine_applied(n->machine)))
 		erase_segments(n);
 	snapshot_header_close(&whole);
@@ -100,7 +100,7 @@ run_take(void *job, const char *dir, struct rk_error *err)
 	const struct snapshot_header *h = job;
 	struct rk_error ignored; /* The next snapshot removes them. */
 
-	if (snapshot_take(dir, NULL, h, err))
+	if (snapshot_take(dir, nullptr, h, err))
 		return err->code;
 	snapshot_copy_header(dir, h);
 	(void)!snapshot_prune(dir, 1, 0, 0, &ignored);
@@ -123,7 +123,7 @@ done_take(struct node *n, void *job, struct rk_error *err)
 		node_fail(n, err);
 	} else {
 		witness_note_snapshot(n, h);
-		node_step(n, &ev, NULL);
+		node_step(n, &ev, nullptr);
 	}
 	snapshot_header_close(h);
 }
@@ -134,7 +134,7 @@ take(struct node *n, rk_index to)
 	struct event ev = {.type = EVENT_APPLIED, .as.applied = to};
 	struct snapshot_header h = new_header(n);
 
-	if (node_step(n, &ev, NULL) != CORE_OK)
+	if (node_step(n, &ev, nullptr) != CORE_OK)
 		return;
 	core_snapshot_meta(n->core, &h.meta);
 	h.time_ms = node_entry_time_ms(n, h.meta.last.index);
@@ -149,7 +149,7 @@ static void
 pass_over(struct node *n)
 {
 	rk_index from = machine_applied(n->machine) + 1, end = n->apply.to;
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	struct rk_error err;
 
 	if (end <= from)

@@ -28,9 +28,9 @@ bool witness_snapshot_collect(struct bytes *head, struct slice data);
 /* Make the header of a witness from `head`, the line of
  * witness_snapshot_collect(). RK_CORRUPT if it is no header of this cluster. If
  * entries were erased, the log's files are removed soon. */
-RK_CHECKED enum rk_code witness_snapshot_decode(struct node *n,
-						const struct bytes *head,
-						struct snapshot_header *h,
-						struct rk_error *err);
+[[nodiscard]] enum rk_code witness_snapshot_decode(struct node *n,
+						   const struct bytes *head,
+						   struct snapshot_header *h,
+						   struct rk_error *err);
 
 #endif /* MEMBER_SNAPSHOTS_WITNESS_SNAPSHOT_H */

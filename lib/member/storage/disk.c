@@ -85,7 +85,7 @@ static struct chunk *
 append_own(struct node *n, const struct effect_persist *p, struct slice data,
 	   struct slice by)
 {
-	struct bytes line = {0};
+	struct bytes line = {};
 	struct rk_entry entry = {
 		.index = p->append_from,
 		.term = p->append_term,
@@ -118,7 +118,7 @@ append_given(struct node *n, const struct effect_persist *p,
 	/* The first lines are in the log already: copy only the new ones. */
 	for (; given.first < p->append_from; given.first++) {
 		given.lines += *given.sizes++;
-		given.payload = NULL;
+		given.payload = nullptr;
 	}
 	given.count = p->append_to - p->append_from;
 	return tail_append(&n->tail, &given);
@@ -142,7 +142,7 @@ disk_persist(struct node *n, const struct effect_persist *p,
 	if (p->append_from == p->append_to)
 		return;
 	if (p->append_type == RK_ENTRY_DATA) {
-		assert(given != NULL);
+		assert(given != nullptr);
 		chunk = append_given(n, p, *given);
 	} else {
 		chunk = append_own(n, p, own, by);
@@ -325,7 +325,7 @@ disk_collect(struct node *n)
 		if (done.rc && done.rc != RK_REJECTED) {
 			node_step(n,
 				  &(struct event){.type = EVENT_PERSIST_FAILED},
-				  NULL);
+				  nullptr);
 			node_fail(n, &done.err);
 			return;
 		}
@@ -342,14 +342,14 @@ disk_collect(struct node *n)
 			/* The proof of the last batch, which the next one may
 			 * have waited for. */
 			if (done.elapsed_us != 0)
-				node_step(n, &answered, NULL);
+				node_step(n, &answered, nullptr);
 			continue;
 		}
 		if (n->disk.busy_ms < done.ended_ms)
 			n->disk.busy_ms = done.ended_ms;
 		n->disk.durable = done.seq;
 		ev.as.persisted_seq = done.seq;
-		node_step(n, &ev, NULL);
+		node_step(n, &ev, nullptr);
 		if (done.wants_segment)
 			want_segment(n, done.blocks);
 	}

@@ -49,7 +49,7 @@ lost_files_warning(const struct node *n, char *text, size_t size)
 			"stop this member, run: raft-snapshot take -e %s",
 			url.text);
 	else
-		return NULL;
+		return nullptr;
 	return text;
 }
 

@@ -10,7 +10,6 @@
 #ifndef MEMBER_STORAGE_LOST_FILES_H
 #define MEMBER_STORAGE_LOST_FILES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -30,7 +29,7 @@ void lost_files_tick(struct node *n);
 
 bool lost_files_include_snapshot(const struct node *n);
 
-/* What is lost and how to save the entries, written to `text`; NULL: nothing is
+/* What is lost and how to save the entries, written to `text`; null: nothing is
  * lost. */
 const char *lost_files_warning(const struct node *n, char *text, size_t size);
 

@@ -58,13 +58,13 @@ find_members(const struct node *n, const struct id_set *peers, bool also_self,
 static bool
 is_short(const struct node *n, char names[SPACE_NAMES_BYTES])
 {
-	struct id_set reached = {0};
+	struct id_set reached = {};
 	const size_t reachable = find_members(n, &n->margins.reached,
 					      n->self.is_at_margin, &reached);
 
 	if (reached.count == 0)
 		return false;
-	if (!n->margins.is_log_oversize && n->margins.hold == NULL &&
+	if (!n->margins.is_log_oversize && n->margins.hold == nullptr &&
 	    reachable - reached.count > reachable / 2)
 		return false;
 	space_name_members(&reached, names);
@@ -125,7 +125,7 @@ margin_is_low_priority(const struct inbound_request *r)
 {
 	const char *priority = inbound_header(r, HEADER_PRIORITY);
 
-	return priority != NULL && strcasecmp(priority, PRIORITY_LOW) == 0;
+	return priority != nullptr && strcasecmp(priority, PRIORITY_LOW) == 0;
 }
 
 bool
@@ -133,7 +133,7 @@ margin_is_for_job(const struct inbound_request *r)
 {
 	const char *priority = inbound_header(r, HEADER_PRIORITY);
 
-	return priority != NULL && strcasecmp(priority, PRIORITY_JOB) == 0;
+	return priority != nullptr && strcasecmp(priority, PRIORITY_JOB) == 0;
 }
 
 bool
@@ -163,9 +163,9 @@ bool
 margin_stops_appends(const struct node *n, char why[MARGIN_WHY_BYTES])
 {
 	char names[SPACE_NAMES_BYTES];
-	struct id_set spent = {0};
+	struct id_set spent = {};
 
-	if (n->margins.hold != NULL)
+	if (n->margins.hold != nullptr)
 		find_members(n, &n->margins.spent, n->self.has_spent_margin,
 			     &spent);
 	if (spent.count == 0)

@@ -23,7 +23,7 @@ struct node;
 struct margins {
 	/* The log is well above the size of the setting `keep`. */
 	bool is_log_oversize;
-	/* Names the group that keeps the log above its limit; NULL: none. */
+	/* Names the group that keeps the log above its limit; null: none. */
 	const char *hold;
 	struct id_set reached; /* Other members that have reached theirs. */
 	struct id_set spent;   /* Those that have used most of it. */

@@ -53,7 +53,7 @@ overwritten_trouble(struct node *n, char *text, size_t size)
 	if (o->name[0] != '\0')
 		overwritten_open(n); /* It may have been removed. */
 	if (o->name[0] == '\0')
-		return NULL;
+		return nullptr;
 	snprintf(text, size,
 		 "acknowledged entries may be lost: check and remove %s in the "
 		 "data directory",
@@ -105,7 +105,7 @@ enum rk_code
 overwritten_save(struct node *n, struct slice lines, struct rk_error *err)
 {
 	struct overwritten *o = &n->overwritten;
-	struct line line = {0};
+	struct line line = {};
 	char name[sizeof o->name];
 	bool has_writes = false;
 	rk_index first = 0;
@@ -139,7 +139,7 @@ static enum rk_code
 save(struct node *n, rk_index from, struct rk_error *err)
 {
 	rk_index next = from, to = core_last(n->core).index + 1;
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	enum rk_code rc = RK_OK;
 
 	while (!rc && next < to)
@@ -179,6 +179,6 @@ overwritten_refuse(struct node *n, struct inbound_request *r,
 	reply_problem(
 		n, r,
 		err.code == RK_REJECTED ? PROBLEM_DISK_FULL : PROBLEM_INTERNAL,
-		NULL, "save the entries that this replaces: %s", err.text);
+		nullptr, "save the entries that this replaces: %s", err.text);
 	return true;
 }

@@ -21,11 +21,11 @@ bool overwritten_refuse(struct node *n, struct inbound_request *r,
 			const struct message *m);
 
 /* Write the file with `lines`, unless they are all no-ops. */
-RK_CHECKED enum rk_code overwritten_save(struct node *n, struct slice lines,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code overwritten_save(struct node *n, struct slice lines,
+					    struct rk_error *err);
 
 /* For the status: name a file that is still there, in `text`; or say that none
- * can be written. NULL: neither is the case. */
+ * can be written. Null: neither is the case. */
 const char *overwritten_trouble(struct node *n, char *text, size_t size);
 
 #endif /* MEMBER_STORAGE_OVERWRITTEN_H */

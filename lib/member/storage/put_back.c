@@ -22,7 +22,7 @@ put_back_read(struct node *n, struct rk_error *err)
 		return rc == RK_ABSENT ? RK_OK : rc;
 	if (json_get_u64(root, "index", LIMIT_NUMBER, &n->owed.index, err) ||
 	    json_get_u64(root, "term", LIMIT_NUMBER, &n->owed.term, err) ||
-	    (json_object_get(root, "debt") != NULL &&
+	    (json_object_get(root, "debt") != nullptr &&
 	     json_get_u64(root, "debt", DEBT_TORN, &debt, err)))
 		rc = error_wrap(err, "%s/" PUT_BACK, n->dir);
 	n->debt = (enum debt)debt;
@@ -33,7 +33,7 @@ put_back_read(struct node *n, struct rk_error *err)
 static enum rk_code
 save(const struct node *n, struct log_end owed, struct rk_error *err)
 {
-	struct bytes line = {.data = NULL};
+	struct bytes line = {};
 	enum rk_code rc;
 
 	if (owed.index == 0)

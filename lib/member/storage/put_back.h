@@ -15,7 +15,7 @@
 #include "member/node/node.h"
 
 /* Call this at the start: it sets n->owed, for struct core_start. */
-RK_CHECKED enum rk_code put_back_read(struct node *n, struct rk_error *err);
+[[nodiscard]] enum rk_code put_back_read(struct node *n, struct rk_error *err);
 
 /* Call this after each step, before messages are sent: it stores core_owed() if
  * that has changed. */
@@ -23,8 +23,8 @@ void put_back_follow(struct node *n);
 
 /* Before there is a core: the log may have lost entries up to `owed` to damage.
  * Store that before they are given up. */
-RK_CHECKED enum rk_code put_back_owe(struct node *n, struct log_end owed,
-				     enum debt debt, struct rk_error *err);
+[[nodiscard]] enum rk_code put_back_owe(struct node *n, struct log_end owed,
+					enum debt debt, struct rk_error *err);
 
 /* For the status: append what this member owes, and why. */
 void put_back_describe(const struct node *n, struct bytes *text);

@@ -84,7 +84,7 @@ has_client_entries(const struct message_append *a, struct slice lines)
 	uint64_t i;
 
 	for (i = 0; i < a->count; text += a->sizes[i++]) {
-		line = (struct line){.index = 0};
+		line = (struct line){};
 		if (!line_step(text, a->sizes[i], &line) ||
 		    line.type == RK_ENTRY_DATA)
 			return true;
@@ -105,7 +105,7 @@ space_refuse_append(struct node *n, struct inbound_request *r,
 	    !has_client_entries(&m->as.append, lines) ||
 	    bytes + m->as.append.count * RECORD_MOST_BYTES <= n->disk.room)
 		return false;
-	reply_problem(n, r, PROBLEM_DISK_FULL, NULL,
+	reply_problem(n, r, PROBLEM_DISK_FULL, nullptr,
 		      "member %" PRIu64 ": disk full", n->self.id);
 	return true;
 }
@@ -145,7 +145,7 @@ space_is_available(const struct node *n, rk_id id)
 void
 space_name_members(const struct id_set *members, char text[SPACE_NAMES_BYTES])
 {
-	struct bytes ids = {0};
+	struct bytes ids = {};
 	size_t i;
 
 	for (i = 0; i < members->count; i++)
@@ -163,7 +163,7 @@ static bool
 name_full(const struct node *n, const struct id_set *members, char why[256])
 {
 	char names[SPACE_NAMES_BYTES];
-	struct id_set full = {0};
+	struct id_set full = {};
 	size_t i;
 
 	for (i = 0; i < members->count; i++) {
@@ -279,5 +279,5 @@ space_tick(struct node *n)
 	/* If that one does not become the leader, try again after longer and
 	 * longer times. */
 	s->retry_ms = n->now_ms + 2 * (n->now_ms - s->since_ms);
-	node_step(n, &ev, NULL);
+	node_step(n, &ev, nullptr);
 }

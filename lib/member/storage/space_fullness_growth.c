@@ -141,7 +141,7 @@ void
 fullness_tick(struct node *n)
 {
 	struct fullness *f = &n->fullness;
-	struct measure_job m = {0};
+	struct measure_job m = {};
 
 	if (f->is_busy ||
 	    (n->now_ms < f->next_ms && unmeasured_bytes(n) < MEASURE_BYTES))

@@ -57,7 +57,7 @@ torn_append_advice(const struct node *n, struct bytes *text)
 {
 	char dir[PATH_MAX];
 
-	if (realpath(n->dir, dir) == NULL || strlen(dir) > PATH_MOST_BYTES ||
+	if (realpath(n->dir, dir) == nullptr || strlen(dir) > PATH_MOST_BYTES ||
 	    dir[strspn(dir, PATH_CHARACTERS)] != '\0')
 		memcpy(dir, "DATA-DIR", sizeof "DATA-DIR");
 	bytes_printf(text, "; to go on now: touch %s/" CONTINUE, dir);
@@ -67,7 +67,7 @@ torn_append_advice(const struct node *n, struct bytes *text)
 static void
 note_term(struct node *n, rk_term term)
 {
-	struct bytes line = {0};
+	struct bytes line = {};
 	struct rk_error err;
 
 	if (term <= n->self.torn_term)

@@ -182,7 +182,7 @@ work(void *arg)
 		if (done.rc && !stuck)
 			break;
 	}
-	return NULL;
+	return nullptr;
 }
 
 enum rk_code
@@ -194,7 +194,7 @@ writer_open(struct log *log, int event_fd, struct writer **writer,
 
 	w->log = log;
 	w->event_fd = event_fd;
-	pthread_mutex_init(&w->lock, NULL);
+	pthread_mutex_init(&w->lock, nullptr);
 	pthread_condattr_init(&attr);
 	pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
 	pthread_cond_init(&w->wake, &attr);
@@ -212,13 +212,13 @@ writer_close(struct writer *w)
 {
 	struct writer_done done;
 
-	if (w == NULL)
+	if (w == nullptr)
 		return;
 	pthread_mutex_lock(&w->lock);
 	w->stop = true;
 	pthread_cond_signal(&w->wake);
 	pthread_mutex_unlock(&w->lock);
-	pthread_join(w->thread, NULL);
+	pthread_join(w->thread, nullptr);
 	while (writer_poll(w, &done))
 		log_placement_close(&done.placement);
 	log_close(w->log);

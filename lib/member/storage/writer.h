@@ -46,11 +46,11 @@ struct writer_done {
 
 /* Start the thread. It owns `log` from now on, and writes to `event_fd` after
  * each batch. */
-RK_CHECKED enum rk_code writer_open(struct log *log, int event_fd,
-				    struct writer **writer,
-				    struct rk_error *err);
+[[nodiscard]] enum rk_code writer_open(struct log *log, int event_fd,
+				       struct writer **writer,
+				       struct rk_error *err);
 
-/* Write what is queued, if possible, and end. `writer` may be NULL. */
+/* Write what is queued, if possible, and end. `writer` may be null. */
 void writer_close(struct writer *writer);
 
 /* Queue operations with ascending `seq`. They are copied, but not their lines:

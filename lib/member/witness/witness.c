@@ -130,7 +130,7 @@ const char *
 witness_trouble(const struct node *n, char *text, size_t size)
 {
 	if (!n->witness.is_leader_short)
-		return NULL;
+		return nullptr;
 	snprintf(text, size,
 		 "votes for nobody: the others lost entries up to %" PRIu64
 		 "; replace this witness; see raftkit-operations(7)",
@@ -252,7 +252,7 @@ is_better_heir(const struct node *n, const struct core_stream_status *a,
 static rk_id
 find_heir(const struct node *n)
 {
-	const struct core_stream_status *p, *best = NULL;
+	const struct core_stream_status *p, *best = nullptr;
 	struct core_status s;
 
 	core_status(n->core, &s);
@@ -262,10 +262,10 @@ find_heir(const struct node *n)
 		    p->state != STREAM_SNAPSHOTTING && p->contact_ms != 0 &&
 		    n->now_ms - p->contact_ms <
 			    n->settings.core.election_timeout_min_ms &&
-		    (best == NULL || is_better_heir(n, p, best)))
+		    (best == nullptr || is_better_heir(n, p, best)))
 			best = p;
 	}
-	return best != NULL ? best->peer : 0;
+	return best != nullptr ? best->peer : 0;
 }
 
 /* There is no heir. Members refuse to vote while they have a leader, so to go
@@ -302,7 +302,7 @@ hand_over(struct node *n)
 		note_stranded(n);
 		return;
 	}
-	if (node_step(n, &ev, NULL) != CORE_OK ||
+	if (node_step(n, &ev, nullptr) != CORE_OK ||
 	    n->witness.heir == ev.as.transfer_to)
 		return;
 	n->witness.heir = ev.as.transfer_to;
@@ -323,7 +323,7 @@ witness_tick(struct node *n)
 		witness_save(n);
 	if (w->is_asked && !node_has_live_leader(n) &&
 	    core_role(n->core) != ROLE_CANDIDATE)
-		node_step(n, &ev, NULL);
+		node_step(n, &ev, nullptr);
 	w->is_asked = false;
 	if (node_is_leader(n))
 		hand_over(n);

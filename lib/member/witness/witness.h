@@ -97,7 +97,7 @@ struct witness_state {
 void witness_state(const struct node *n, struct witness_state *s);
 
 /* What to do if the data members have lost entries that this witness knows as
- * committed, so that it votes for none of them; else NULL. */
+ * committed, so that it votes for none of them; else null. */
 const char *witness_trouble(const struct node *n, char *text, size_t size);
 
 /* How many entries this witness has dropped that a second data member is not

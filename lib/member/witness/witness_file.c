@@ -17,7 +17,7 @@ void
 witness_load(struct node *n)
 {
 	char *path = file_path(n->dir, NAME);
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	struct witness *w = &n->witness;
 	struct rk_error ignored;
 	rk_index index, copy;
@@ -43,7 +43,7 @@ static enum rk_code
 run_save(void *job, const char *dir, struct rk_error *err)
 {
 	const rk_index *index = job;
-	struct bytes line = {.data = NULL};
+	struct bytes line = {};
 	enum rk_code rc;
 
 	bytes_printf(&line, "{\"index\":%" PRIu64 ",\"copy\":%" PRIu64 "}\n",
@@ -81,5 +81,5 @@ witness_close(struct node *n)
 	if (n->settings.witness != 0 && n->ending.is_stopping &&
 	    (w->everywhere != 0 || w->saved != 0) &&
 	    run_save(&w->everywhere, n->dir, &err))
-		done_save(n, NULL, &err);
+		done_save(n, nullptr, &err);
 }

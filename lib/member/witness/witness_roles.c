@@ -73,7 +73,7 @@ witness_is_self(const struct node *n, rk_id id)
 	if (id == n->self.id)
 		return n->settings.witness != 0;
 	a = addresses_member(&n->addresses, id);
-	if (a == NULL)
+	if (a == nullptr)
 		return has_said(n, id, "");
 	return a->witness || has_said(n, id, a->incarnation);
 }
@@ -121,7 +121,7 @@ roles_trouble(const struct node *n)
 	    core_configuration(n->core)->configuration.voters.count < 3)
 		return "a witness needs two data members: empty all "
 		       "directories and list three members in --members";
-	return NULL;
+	return nullptr;
 }
 
 rk_id

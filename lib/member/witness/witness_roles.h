@@ -51,7 +51,7 @@ void roles_witnesses(const struct node *n, struct id_set *witnesses);
 /* Whether the leader is a witness. It accepts no entries. */
 bool roles_witness_leads(const struct node *n);
 
-/* Why these first members cannot begin a cluster; NULL: they can. */
+/* Why these first members cannot begin a cluster; null: they can. */
 const char *roles_trouble(const struct node *n);
 
 /* The target for a leader's EVENT_TRANSFER if any data member will do: 0 lets

@@ -47,7 +47,7 @@ conn_pool_close(struct conn_pool *pool)
 void
 conn_pool_lend(struct conn_pool *pool, struct bytes *b)
 {
-	if (b->data != NULL)
+	if (b->data != nullptr)
 		return;
 	if (pool->spare_count > 0)
 		*b = pool->spares[--pool->spare_count];
@@ -64,7 +64,7 @@ conn_pool_reclaim(struct conn_pool *pool, struct bytes *b)
 	}
 	b->len = 0;
 	pool->spares[pool->spare_count++] = *b;
-	*b = (struct bytes){.data = NULL};
+	*b = (struct bytes){};
 }
 
 void
@@ -147,7 +147,7 @@ conn_start_tls(struct conn *c, struct trust *trust)
 {
 	c->tls = tls_session_new(trust);
 	c->is_in_handshake = true;
-	c->is_broken |= c->tls == NULL;
+	c->is_broken |= c->tls == nullptr;
 }
 
 /* Move the rest of the input to the start of the pool's memory. */
@@ -159,7 +159,7 @@ borrow(struct conn *c)
 	if (c->has_borrowed) {
 		bytes_consume(&c->in, c->used);
 	} else {
-		c->in = (struct bytes){.data = NULL};
+		c->in = (struct bytes){};
 		bytes_take(&c->in, &c->pool->input);
 		if (own.len > c->used)
 			bytes_append(&c->in, own.data + c->used,
@@ -191,7 +191,7 @@ decrypt(struct conn *c, struct slice cipher)
 bool
 conn_receive(struct conn *c, size_t most)
 {
-	const bool is_cipher = c->tls != NULL && !c->is_finished;
+	const bool is_cipher = c->tls != nullptr && !c->is_finished;
 	uint8_t *to;
 	size_t len;
 
@@ -210,7 +210,7 @@ conn_receive(struct conn *c, size_t most)
 size_t
 conn_receive_into(struct conn *c, void *to, size_t most)
 {
-	assert(c->tls == NULL);
+	assert(c->tls == nullptr);
 	assert(c->used == c->in.len);
 	return read_socket(c, to, most, 0);
 }
@@ -253,7 +253,7 @@ struct bytes *
 conn_output(struct conn *c)
 {
 	conn_pool_lend(c->pool, &c->out);
-	return c->tls != NULL ? &c->pool->clear : &c->out;
+	return c->tls != nullptr ? &c->pool->clear : &c->out;
 }
 
 void
@@ -261,7 +261,7 @@ conn_commit(struct conn *c)
 {
 	struct bytes *clear = &c->pool->clear;
 
-	if (c->tls == NULL)
+	if (c->tls == nullptr)
 		return;
 	if (!tls_session_send(c->tls, (struct slice){clear->data, clear->len},
 			      &c->out))
@@ -378,7 +378,7 @@ conn_reset_on_close(struct conn *c, bool is_on)
 void
 conn_finish(struct conn *c)
 {
-	if (c->tls != NULL && c->tls_fault == NULL)
+	if (c->tls != nullptr && c->tls_fault == nullptr)
 		tls_session_end(c->tls, &c->out);
 	c->is_finished = true;
 	c->is_paced = false;

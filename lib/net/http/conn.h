@@ -42,8 +42,8 @@ struct conn {
 	bool is_finished;    /* See conn_finish(). */
 	bool must_reset;     /* See conn_reset_on_close(). */
 	bool is_in_handshake;
-	const char *tls_fault;   /* Why TLS has failed; NULL: it has not. */
-	struct tls_session *tls; /* NULL: clear text. */
+	const char *tls_fault;   /* Why TLS has failed; null: it has not. */
+	struct tls_session *tls; /* Null: clear text. */
 	struct bytes in;
 	size_t used; /* Of `in`. */
 	struct bytes out;

@@ -24,9 +24,9 @@ after(struct slice s, size_t len)
 static size_t
 index_of(struct slice s, char c)
 {
-	const uint8_t *p = s.len > 0 ? memchr(s.data, c, s.len) : NULL;
+	const uint8_t *p = s.len > 0 ? memchr(s.data, c, s.len) : nullptr;
 
-	return p != NULL ? (size_t)(p - s.data) : s.len;
+	return p != nullptr ? (size_t)(p - s.data) : s.len;
 }
 
 static bool
@@ -151,7 +151,8 @@ read_field(struct slice line, struct head_field *field)
 		return "a header is not of the form Name: value";
 	field->name = before(line, len);
 	field->value = trimmed(after(line, len + 1));
-	return has_control(field->value) ? "a control byte in a header" : NULL;
+	return has_control(field->value) ? "a control byte in a header"
+					 : nullptr;
 }
 
 /* ---- the head ---- */
@@ -247,7 +248,7 @@ head_read(struct slice in, struct head *h, struct head_fault *fault)
 			return refuse(fault, PROBLEM_HEAD_TOO_LARGE,
 				      "too many headers; at most 48");
 		why = read_field(line.text, &h->fields[h->field_count]);
-		if (why != NULL)
+		if (why != nullptr)
 			return refuse(fault, PROBLEM_BAD_REQUEST, why);
 	}
 	h->len = in.len - rest.len;
@@ -298,7 +299,7 @@ head_split_target(struct slice target, struct slice *host)
 {
 	const struct slice scheme = before(target, index_of(target, '/') + 2);
 
-	*host = (struct slice){NULL, 0};
+	*host = (struct slice){nullptr, 0};
 	if (!head_word_is(scheme, "http://") &&
 	    !head_word_is(scheme, "https://"))
 		return target;
@@ -320,9 +321,9 @@ head_check_path(struct slice path)
 	if (index_of(path, '#') < path.len)
 		return "a # in the target must be encoded as %23";
 	if (index_of(path, '%') < path.len &&
-	    memmem(path.data, path.len, "%00", 3) != NULL)
+	    memmem(path.data, path.len, "%00", 3) != nullptr)
 		return "a control byte in the target";
-	return NULL;
+	return nullptr;
 }
 
 char *
@@ -348,7 +349,7 @@ head_decode(char *to, struct slice text, bool is_query)
 const char *
 head_body_init(struct body *b, const struct head *h)
 {
-	struct slice length = {NULL, 0}, encoding = {NULL, 0};
+	struct slice length = {nullptr, 0}, encoding = {nullptr, 0};
 	const size_t lengths = head_find(h, "Content-Length", &length);
 	const size_t encodings = head_find(h, "Transfer-Encoding", &encoding);
 
@@ -371,7 +372,7 @@ head_body_init(struct body *b, const struct head *h)
 		b->stage = BODY_CHUNK_SIZE;
 	else if (b->left > 0)
 		b->stage = BODY_DATA;
-	return NULL;
+	return nullptr;
 }
 
 bool
@@ -437,8 +438,8 @@ read_chunk_line(struct body *b, struct slice *in, struct head_fault *fault)
 	}
 	b->left -= line.text.len + 2;
 	why = read_field(line.text, &ignored);
-	return why != NULL ? refuse(fault, PROBLEM_BAD_REQUEST, why)
-			   : HEAD_WHOLE;
+	return why != nullptr ? refuse(fault, PROBLEM_BAD_REQUEST, why)
+			      : HEAD_WHOLE;
 }
 
 enum head_result

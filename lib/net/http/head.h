@@ -30,10 +30,10 @@
 	"the body is larger than allowed here; at most 16 MiB for entries, "   \
 	"1 MiB for a query, and otherwise 64 KiB"
 
-_Static_assert(LIMIT_HTTP_HEAD_BYTES == 8U << 10 && HEAD_FIELDS == 48 &&
-		       LIMIT_CLIENT_BODY_BYTES == 16U << 20 &&
-		       LIMIT_QUESTION_BYTES == 1U << 20,
-	       "the refusals name these limits");
+static_assert(LIMIT_HTTP_HEAD_BYTES == 8U << 10 && HEAD_FIELDS == 48 &&
+		      LIMIT_CLIENT_BODY_BYTES == 16U << 20 &&
+		      LIMIT_QUESTION_BYTES == 1U << 20,
+	      "the refusals name these limits");
 
 enum head_result {
 	HEAD_SHORT, /* The rest has not come yet. */
@@ -44,7 +44,7 @@ enum head_result {
 
 struct head_fault {
 	enum problem_kind kind;
-	const char *why; /* NULL: there is no fault. */
+	const char *why; /* Null: there is no fault. */
 };
 
 struct head_field {
@@ -80,10 +80,10 @@ size_t head_find(const struct head *h, const char *name, struct slice *value);
 bool head_lists(const struct head *h, const char *name, const char *word);
 
 /* Clients that use a proxy ask for `http://HOST:PORT/PATH`. Split such a
- * target: `host->data` is NULL if it has no host. The rest is returned. */
+ * target: `host->data` is null if it has no host. The rest is returned. */
 struct slice head_split_target(struct slice target, struct slice *host);
 
-/* Check a path and its query. Returns the fault, or NULL. */
+/* Check a path and its query. Returns the fault, or null. */
 const char *head_check_path(struct slice path);
 
 /* Write `text` with %XX decoded, and a NUL. In a query `+` is a space. Returns
@@ -107,7 +107,7 @@ struct body {
 	uint64_t allowed; /* Bytes that further chunks may have. */
 };
 
-/* Find out how the body of a request is framed. Returns the fault, or NULL. */
+/* Find out how the body of a request is framed. Returns the fault, or null. */
 const char *head_body_init(struct body *b, const struct head *h);
 
 /* Limit the body to `most` bytes; false if it is known to be larger. */

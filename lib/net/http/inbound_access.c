@@ -34,14 +34,14 @@ access_set_scope(struct link *l, enum who_scope scope)
 	};
 
 	mem_free(l->own_who);
-	l->own_who = NULL;
+	l->own_who = nullptr;
 	l->who = &anonymous[scope];
 }
 
 struct who *
 access_identify(struct link *l)
 {
-	if (l->own_who == NULL)
+	if (l->own_who == nullptr)
 		l->own_who = mem_alloc(1, sizeof *l->own_who);
 	*l->own_who = (struct who){.scope = SCOPE_NONE};
 	l->who = l->own_who;
@@ -89,14 +89,14 @@ access_verify_again(struct link *l)
 		return;
 	l->must_verify = false;
 	access_verify(l);
-	if (l->refusal != NULL)
+	if (l->refusal != nullptr)
 		link_close(l);
 }
 
 bool
 inbound_is_encrypted(const struct inbound_request *r)
 {
-	return !inbound_is_gone(r) && r->link->conn.tls != NULL;
+	return !inbound_is_gone(r) && r->link->conn.tls != nullptr;
 }
 
 const char *
@@ -106,19 +106,19 @@ inbound_certified(const struct inbound_request *r, struct validity *validity)
 
 	if (inbound_is_gone(r) || l->validity.until_s == 0 ||
 	    l->who->scope == SCOPE_NONE || l->who->scope == SCOPE_MEMBER)
-		return NULL;
+		return nullptr;
 	*validity = l->validity;
 	return l->who->name;
 }
 
-/* The credentials of a request in this scheme; NULL: it has none. */
+/* The credentials of a request in this scheme; null: it has none. */
 static const char *
 credentials_of(const struct inbound_request *r, const char *scheme)
 {
 	const char *value = inbound_header(r, "Authorization");
 
-	if (value == NULL || strncasecmp(value, scheme, strlen(scheme)) != 0)
-		return NULL;
+	if (value == nullptr || strncasecmp(value, scheme, strlen(scheme)) != 0)
+		return nullptr;
 	value += strlen(scheme);
 	return value + strspn(value, " ");
 }
@@ -133,10 +133,10 @@ is_of_backend(const struct inbound_request *r)
 		return false;
 	return r->method == INBOUND_LOCK || r->method == INBOUND_UNLOCK ||
 	       r->method == INBOUND_DELETE ||
-	       inbound_header(r, "Content-MD5") != NULL;
+	       inbound_header(r, "Content-MD5") != nullptr;
 }
 
-/* The request's Basic credentials; NULL: it has none that count. A browser
+/* The request's Basic credentials; null: it has none that count. A browser
  * sends a password by itself, also for the pages of others. So a password
  * allows no write that such a page could cause. */
 static const char *
@@ -144,16 +144,16 @@ login_of(const struct inbound_request *r)
 {
 	bool only_reads = r->method == INBOUND_GET || r->method == INBOUND_HEAD;
 
-	if (!(only_reads || is_of_backend(r)) || r->link->conn.tls == NULL)
-		return NULL;
+	if (!(only_reads || is_of_backend(r)) || r->link->conn.tls == nullptr)
+		return nullptr;
 	return credentials_of(r, BASIC);
 }
 
 static bool
 has_token(const struct inbound_request *r)
 {
-	return r->link->in->trust != NULL &&
-	       (credentials_of(r, BEARER) != NULL || login_of(r) != NULL);
+	return r->link->in->trust != nullptr &&
+	       (credentials_of(r, BEARER) != nullptr || login_of(r) != nullptr);
 }
 
 /* Find the owner of the request's token, which may be the password of a login
@@ -162,17 +162,17 @@ static bool
 find_bearer(const struct inbound_request *r, struct who *bearer)
 {
 	const char *token = credentials_of(r, BEARER), *login = login_of(r);
-	struct bytes plain = {.data = NULL};
+	struct bytes plain = {};
 	bool is_found;
 
-	if (login != NULL &&
+	if (login != nullptr &&
 	    bytes_decode_base64(&plain, login, strlen(login))) {
 		bytes_append_char(&plain, '\0');
 		token = strchr((const char *)plain.data, ':');
-		if (token != NULL)
+		if (token != nullptr)
 			token++;
 	}
-	is_found = token != NULL &&
+	is_found = token != nullptr &&
 		   trust_find_token(r->link->in->trust, token, bearer);
 	bytes_close(&plain);
 	return is_found;
@@ -185,11 +185,11 @@ static enum who_scope
 link_scope(const struct inbound_request *r)
 {
 	enum who_scope least = r->link->who->scope, scope;
-	const char *value = NULL;
+	const char *value = nullptr;
 
 	if (least != SCOPE_MEMBER)
 		return least;
-	while ((value = request_header(r, INBOUND_SCOPE, value)) != NULL) {
+	while ((value = request_header(r, INBOUND_SCOPE, value)) != nullptr) {
 		scope = SCOPE_MEMBER;
 		while (scope > SCOPE_NONE &&
 		       strcmp(value, who_scope_name(scope)) != 0)
@@ -219,15 +219,16 @@ find_forwarded(const struct inbound_request *r, struct who *who)
 	const char *name = inbound_header(r, INBOUND_CLIENT);
 	const char *keys = inbound_header(r, INBOUND_KEYS);
 
-	if (name == NULL && keys == NULL &&
-	    inbound_header(r, INBOUND_SCOPE) == NULL &&
-	    inbound_header(r, "Raft-Forwarded") == NULL)
+	if (name == nullptr && keys == nullptr &&
+	    inbound_header(r, INBOUND_SCOPE) == nullptr &&
+	    inbound_header(r, "Raft-Forwarded") == nullptr)
 		return;
 	*who = (struct who){.scope = link_scope(r)};
-	if (name != NULL && r->link->who->member != 0 && is_plain_name(name))
+	if (name != nullptr && r->link->who->member != 0 && is_plain_name(name))
 		snprintf(who->name, sizeof who->name, "%s", name);
-	if (keys != NULL && (!who_read_keys(keys, who) ||
-			     request_header(r, INBOUND_KEYS, keys) != NULL))
+	if (keys != nullptr &&
+	    (!who_read_keys(keys, who) ||
+	     request_header(r, INBOUND_KEYS, keys) != nullptr))
 		who->scope = SCOPE_NONE;
 }
 
@@ -253,7 +254,7 @@ prefer_bearer(const struct inbound_request *r, struct who *who)
 bool
 inbound_client(const struct inbound_request *r, struct who *who)
 {
-	if (inbound_is_gone(r) || r->link->in->trust == NULL) {
+	if (inbound_is_gone(r) || r->link->in->trust == nullptr) {
 		who->scope =
 			inbound_is_gone(r) ? SCOPE_NONE : r->link->who->scope;
 		who->member = 0;
@@ -297,7 +298,7 @@ allow(struct link *l, const struct who *who)
 		l->is_known = true;
 		l->client += hash_bytes(who->name, strlen(who->name));
 	}
-	return (struct head_fault){.why = NULL};
+	return (struct head_fault){};
 }
 
 struct head_fault
@@ -310,7 +311,7 @@ access_check(struct inbound_request *r)
 	const struct who *who = l->who;
 	struct who bearer;
 
-	if (in->trust == NULL && who->scope == SCOPE_MEMBER)
+	if (in->trust == nullptr && who->scope == SCOPE_MEMBER)
 		return allow(l, who);
 	/* The token may open other keys than the certificate. */
 	if (who->keys[0] != '\0' && has_token(r))
@@ -335,14 +336,14 @@ access_check(struct inbound_request *r)
 		l->has_token = true;
 		return allow(l, who);
 	}
-	if (!has_token(r) && l->refusal != NULL) {
+	if (!has_token(r) && l->refusal != nullptr) {
 		fault.why = l->refusal;
 		/* The certificate is the forwarder's, and not its client's. */
-		if (inbound_header(r, "Raft-Forwarded") != NULL)
+		if (inbound_header(r, "Raft-Forwarded") != nullptr)
 			fault.kind = PROBLEM_NO_LEADER;
 		else if (l->has_expired)
 			fault.kind = PROBLEM_EXPIRED;
-	} else if (in->trust == NULL && wanted == SCOPE_MEMBER) {
+	} else if (in->trust == nullptr && wanted == SCOPE_MEMBER) {
 		users_explain(l, SCOPE_ADMIN);
 	} else if (l->is_user && !has_token(r) && wanted != SCOPE_MEMBER) {
 		users_explain(l, wanted);
@@ -409,7 +410,7 @@ access_hosts_init(struct inbound_hosts *h, const char *host, const char *more)
 
 	add_name(h, "localhost", strlen("localhost"));
 	add_name(h, host, strlen(host));
-	while (more != NULL) {
+	while (more != nullptr) {
 		more = bytes_list_part(more, &name);
 		if (name.len > 0)
 			add_name(h, name.data, name.len);
@@ -484,7 +485,7 @@ is_allowed(const struct link *l, struct slice text)
 			return true;
 	}
 	return number_is_allowed(h, host) ||
-	       (l->conn.tls != NULL &&
+	       (l->conn.tls != nullptr &&
 		names_cover(l->in->trust, host, ignored));
 }
 
@@ -515,7 +516,7 @@ is_own_origin(const struct link *l, struct slice origin, struct slice host)
 
 	return host.len > 0 && origin.len > host.len &&
 	       (head_word_is(scheme, "https://") ||
-		(head_word_is(scheme, "http://") && l->conn.tls == NULL)) &&
+		(head_word_is(scheme, "http://") && l->conn.tls == nullptr)) &&
 	       strncasecmp((const char *)origin.data + scheme.len,
 			   (const char *)host.data, host.len) == 0;
 }
@@ -537,7 +538,7 @@ access_hosts_check(const struct inbound_request *r, const struct head *h,
 		   struct slice target_host)
 {
 	struct inbound *in = r->link->in;
-	struct slice host = {NULL, 0}, origin = {NULL, 0};
+	struct slice host = {nullptr, 0}, origin = {nullptr, 0};
 	const size_t host_count = head_find(h, "Host", &host);
 	const size_t origin_count = head_find(h, "Origin", &origin);
 	size_t len;
@@ -553,7 +554,7 @@ access_hosts_check(const struct inbound_request *r, const struct head *h,
 		return (struct head_fault){PROBLEM_BAD_REQUEST,
 					   "the Host is not HOST or HOST:PORT"};
 	}
-	if (target_host.data != NULL && !is_allowed(r->link, target_host))
+	if (target_host.data != nullptr && !is_allowed(r->link, target_host))
 		return refuse_host(in, target_host);
 	if (origin_count > 1 ||
 	    (origin_count == 1 && !is_own_origin(r->link, origin, host)) ||
@@ -561,5 +562,5 @@ access_hosts_check(const struct inbound_request *r, const struct head *h,
 		return (struct head_fault){
 			PROBLEM_FORBIDDEN,
 			"requests from another Origin are refused"};
-	return (struct head_fault){.why = NULL};
+	return (struct head_fault){};
 }

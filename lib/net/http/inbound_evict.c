@@ -58,12 +58,14 @@ evict_rank(struct link *l)
 static struct link *
 oldest(const struct link_list *list, uint64_t grace_ms)
 {
-	struct link *l = list->first != NULL ? list->first->link : NULL;
+	struct link *l = list->first != nullptr ? list->first->link : nullptr;
 
-	return l != NULL && l->since_ms + grace_ms <= clock_now_ms() ? l : NULL;
+	return l != nullptr && l->since_ms + grace_ms <= clock_now_ms()
+		       ? l
+		       : nullptr;
 }
 
-/* The oldest link that has sent nothing in its grace period; or NULL. Peek to
+/* The oldest link that has sent nothing in its grace period; or null. Peek to
  * be sure: on a busy member, its event may not have been handled yet. */
 static struct link *
 oldest_silent(const struct link_list *list)
@@ -71,7 +73,7 @@ oldest_silent(const struct link_list *list)
 	struct link *l;
 	uint8_t byte;
 
-	while ((l = oldest(list, SILENT_GRACE_MS)) != NULL) {
+	while ((l = oldest(list, SILENT_GRACE_MS)) != nullptr) {
 		l->conn.can_read = true;
 		if (!conn_peek(&l->conn, &byte))
 			break;
@@ -100,7 +102,7 @@ oldest_anonymous(const struct link_list *list, uint64_t grace_ms)
 {
 	const struct link *l = oldest(list, 0);
 
-	if (l != NULL && l->state == LINK_HANDSHAKE)
+	if (l != nullptr && l->state == LINK_HANDSHAKE)
 		grace_ms = GRACE_MS;
 	return oldest(list, grace_ms);
 }
@@ -113,14 +115,14 @@ evict_victim(struct inbound *in, size_t waiting)
 	struct link *l;
 	size_t i;
 
-	if ((l = oldest(&ranks[RANK_LEAVING], 0)) != NULL ||
-	    (l = oldest_silent(&ranks[RANK_SILENT])) != NULL ||
-	    (l = oldest_anonymous(&ranks[RANK_ANONYMOUS], grace_ms)) != NULL)
+	if ((l = oldest(&ranks[RANK_LEAVING], 0)) != nullptr ||
+	    (l = oldest_silent(&ranks[RANK_SILENT])) != nullptr ||
+	    (l = oldest_anonymous(&ranks[RANK_ANONYMOUS], grace_ms)) != nullptr)
 		return l;
 	if (ranks[RANK_SILENT].count + ranks[RANK_ANONYMOUS].count >
 	    in->counts.open / ANONYMOUS_ONE_IN)
-		return NULL;
-	if ((l = oldest(&ranks[RANK_IDLE], grace_ms)) != NULL)
+		return nullptr;
+	if ((l = oldest(&ranks[RANK_IDLE], grace_ms)) != nullptr)
 		return l;
 	for (i = RANK_BUSY; i < RANK_MEMBER; i++) {
 		if (ranks[i].count > most->count)

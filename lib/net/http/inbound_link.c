@@ -184,12 +184,12 @@ link_open(struct inbound *in, int fd, uint64_t address, enum link_origin origin,
 	conn_init(&l->conn, &in->pool, fd, (uint64_t)(uintptr_t)l);
 	evict_rank(l);
 	link_set_deadline(l, in->settings.header_deadline_ms);
-	if (origin == ORIGIN_USER || (in->trust == NULL && !is_open)) {
+	if (origin == ORIGIN_USER || (in->trust == nullptr && !is_open)) {
 		users_identify(l);
-	} else if (in->trust == NULL || origin == ORIGIN_PATH) {
+	} else if (in->trust == nullptr || origin == ORIGIN_PATH) {
 		/* The mode of a unix socket controls who may connect. */
-		access_set_scope(l, in->trust == NULL ? SCOPE_MEMBER
-						      : SCOPE_ADMIN);
+		access_set_scope(l, in->trust == nullptr ? SCOPE_MEMBER
+							 : SCOPE_ADMIN);
 		await_head(l);
 	}
 	if (l->conn.is_broken)
@@ -209,7 +209,7 @@ link_close(struct link *l)
 	l->in->counts.open--;
 	link_become(l, LINK_CLOSED);
 	link_schedule(l);
-	if (l->stream != NULL)
+	if (l->stream != nullptr)
 		l->charged_bytes = 0; /* It is freed in the link's next turn. */
 	memory_update(l);
 	if (l->in->is_full)
@@ -221,9 +221,9 @@ is_marked(const struct inbound *in, uint64_t mark)
 {
 	const struct link_node *node = in->ranks[RANK_MEMBER].first;
 
-	while (node != NULL && node->link->mark != mark)
+	while (node != nullptr && node->link->mark != mark)
 		node = node->next;
-	return node != NULL;
+	return node != nullptr;
 }
 
 /* The link was closed. It is freed when its request has been answered. */
@@ -234,15 +234,15 @@ link_end(struct link *l)
 	const uint64_t mark = l->mark;
 
 	l->mark = 0;
-	if (mark != 0 && in->settings.gone != NULL && !in->is_closing &&
+	if (mark != 0 && in->settings.gone != nullptr && !in->is_closing &&
 	    !is_marked(in, mark))
 		in->settings.gone(in->settings.context, mark);
-	if (l->request != NULL)
+	if (l->request != nullptr)
 		return;
 	reply_streams_free(l);
 	memory_update(l);
-	inbound_list_move(&l->queue, NULL);
-	inbound_list_move(&l->rank, NULL);
+	inbound_list_move(&l->queue, nullptr);
+	inbound_list_move(&l->rank, nullptr);
 	mem_free(l->refusal);
 	mem_free(l);
 }
@@ -319,7 +319,7 @@ handshake(struct link *l)
 	if (!receive(l, HEAD_PIECE_BYTES))
 		return false;
 	l->has_hello = true;
-	if (l->conn.tls_fault != NULL) {
+	if (l->conn.tls_fault != nullptr) {
 		inbound_warn(l->in, "no TLS connection", l->conn.tls_fault);
 		link_linger(l);
 	} else if (!l->conn.is_in_handshake) {
@@ -385,7 +385,7 @@ step(struct link *l)
 	const bool is_flushed = conn_flush(&l->conn);
 
 	if (l->conn.is_broken ||
-	    (l->conn.tls_fault != NULL && l->state != LINK_LINGERING))
+	    (l->conn.tls_fault != nullptr && l->state != LINK_LINGERING))
 		link_close(l);
 	switch (l->state) {
 	case LINK_OPENING:
@@ -440,7 +440,8 @@ link_drive(struct link *l, struct portion portion)
 	if ((l->state == LINK_HANDSHAKE || l->is_overdue) &&
 	    l->deadline_ms == NEVER)
 		link_set_deadline(l, l->left_ms);
-	if (l->in->is_closing && l->request != NULL && l->request->is_handled)
+	if (l->in->is_closing && l->request != nullptr &&
+	    l->request->is_handled)
 		request_refuse(l, PROBLEM_SHUTTING_DOWN, CLOSING_TEXT);
 	if (l->in->is_closing)
 		l->conn.is_paced = false;
@@ -456,9 +457,9 @@ link_drive(struct link *l, struct portion portion)
 		link_close(l);
 	memory_update(l);
 	if (l->queue.list == &l->in->answered && !joins_burst(l))
-		inbound_list_move(&l->queue, NULL); /* A step has sent it. */
+		inbound_list_move(&l->queue, nullptr); /* A step has sent it. */
 	renew_deadline(l);
-	if (l->conn.is_held && l->queue.list == NULL)
+	if (l->conn.is_held && l->queue.list == nullptr)
 		await_window(l);
 	if (l->state == LINK_CLOSED)
 		link_end(l);

@@ -188,13 +188,13 @@ inbound_open_users(struct inbound *in, const char *path, struct rk_error *err)
 	enum rk_code rc;
 	size_t at = in->listener_count;
 
-	assert(in->trust != NULL);
+	assert(in->trust != nullptr);
 	snprintf(url, sizeof url, URL_OF_PATH "%s", path);
-	rc = inbound_open_door(in, url, 0, NULL, err);
+	rc = inbound_open_door(in, url, 0, nullptr, err);
 	if (in->listener_count == at)
 		return rc;
 	in->for_users = &in->listeners[at];
-	if (in->users == NULL)
+	if (in->users == nullptr)
 		in->users = users_new(in->settings.local_users);
 	users_trace_unmapped(in->users, in->settings.trace);
 	if (!rc && chmod(path, USERS_MODE) < 0)
@@ -232,7 +232,7 @@ open_link(struct inbound *in, const struct inbound_listener *listener, int fd,
 	/* Without certificates, such a server listens only on loopback. But a
 	 * client may come from any address of this machine. */
 	if (in->settings.clear_text == CLEAR_TEXT_LOOPBACK &&
-	    (is_loopback || in->trust == NULL)) {
+	    (is_loopback || in->trust == nullptr)) {
 		is_loopback = true;
 		owner = owner_find(in->kernel, &listener->at, fd, from);
 	}
@@ -246,7 +246,7 @@ static size_t
 count_waiting(const struct inbound_listener *listener)
 {
 	struct pollfd p = {.fd = listener->fd, .events = POLLIN};
-	struct tcp_info info = {.tcpi_unacked = 0};
+	struct tcp_info info = {};
 	socklen_t len = sizeof info;
 
 	if (getsockopt(listener->fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 &&
@@ -268,7 +268,7 @@ evict_for_client(struct inbound *in, struct inbound_listener *listener,
 	if (!listener->is_pending)
 		return true;
 	victim = evict_victim(in, waiting);
-	if (victim == NULL) {
+	if (victim == nullptr) {
 		inbound_warn(in, "connections have to wait", why);
 		return false;
 	}
@@ -350,7 +350,7 @@ stop_listening(int fd)
 	int client;
 
 	shutdown(fd, SHUT_RDWR);
-	while ((client = accept4(fd, NULL, NULL, SOCK_CLOEXEC)) >= 0)
+	while ((client = accept4(fd, nullptr, nullptr, SOCK_CLOEXEC)) >= 0)
 		close(client);
 	close(fd);
 }

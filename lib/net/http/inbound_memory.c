@@ -29,13 +29,13 @@ bytes_of(const struct link *l)
 	if (l->is_member)
 		return 0;
 	return l->charged_bytes + l->conn.out.cap +
-	       (l->request != NULL ? l->request->body.cap : 0);
+	       (l->request != nullptr ? l->request->body.cap : 0);
 }
 
 static struct link_list *
 holders_of(const struct link *l)
 {
-	return l->holder.list != NULL
+	return l->holder.list != nullptr
 		       ? l->holder.list
 		       : &l->in->holders[l->client % CLIENT_RANKS];
 }
@@ -55,7 +55,7 @@ memory_update(struct link *l)
 	list->bytes = list->bytes - l->held_bytes + bytes;
 	in->counts.held_bytes = in->counts.held_bytes - l->held_bytes + bytes;
 	if (bytes == 0 || l->held_bytes == 0)
-		inbound_list_move(&l->holder, bytes != 0 ? list : NULL);
+		inbound_list_move(&l->holder, bytes != 0 ? list : nullptr);
 	l->held_bytes = bytes;
 }
 
@@ -87,20 +87,20 @@ waits_for_client(const struct link *l)
 		(l->conn.is_blocked || l->conn.is_held));
 }
 
-/* The newest link that can be evicted for `asker`; NULL: there is none. */
+/* The newest link that can be evicted for `asker`; null: there is none. */
 static struct link *
 find_victim(const struct link_list *list, const struct link *asker,
 	    bool only_stalled)
 {
 	const struct link_node *node;
 
-	for (node = list->last; node != NULL; node = node->prev) {
+	for (node = list->last; node != nullptr; node = node->prev) {
 		if (node->link != asker &&
 		    (only_stalled ? is_stalled(node->link)
 				  : waits_for_client(node->link)))
 			return node->link;
 	}
-	return NULL;
+	return nullptr;
 }
 
 static void
@@ -134,7 +134,7 @@ make_room(const struct link *l, size_t more, size_t greedy_limit)
 		    in->counts.held_bytes + more <= in->settings.max_held_bytes)
 			break;
 		victim = find_victim(most, l, is_greedy);
-		if (victim == NULL)
+		if (victim == nullptr)
 			return false;
 		evict(victim);
 	}
@@ -154,7 +154,7 @@ void
 memory_retry(struct inbound *in)
 {
 	in->starved_ms = clock_now_ms() + STARVED_STEP_MS;
-	if (in->starved.first != NULL)
+	if (in->starved.first != nullptr)
 		link_schedule(in->starved.first->link);
 }
 

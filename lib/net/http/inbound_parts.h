@@ -37,7 +37,7 @@ union address {
 struct link_node {
 	struct link_node *prev;
 	struct link_node *next;
-	struct link_list *list; /* NULL: in none. */
+	struct link_list *list; /* Null: in none. */
 	struct link *link;
 };
 
@@ -96,10 +96,10 @@ struct link {
 	 * TLS or a local user has its own; others share a constant. */
 	const struct who *who;
 	struct who *own_who;
-	char *refusal;    /* Why its certificate was rejected, or NULL. */
+	char *refusal;    /* Why its certificate was rejected, or null. */
 	bool has_expired; /* That is the reason in `refusal`. */
-	const char *hint; /* For the refusal of its last request, or NULL. */
-	struct inbound_request *request; /* NULL: none, or answered. */
+	const char *hint; /* For the refusal of its last request, or null. */
+	struct inbound_request *request; /* Null: none, or answered. */
 	struct inbound_stream *stream;
 };
 
@@ -169,7 +169,7 @@ struct inbound {
 	 * address. */
 	struct inbound_listener listeners[INBOUND_LISTENERS];
 	size_t listener_count;
-	const struct inbound_listener *for_users; /* In `listeners`; or NULL. */
+	const struct inbound_listener *for_users; /* In `listeners`; or null. */
 	struct users *users;
 	int kernel; /* With CLEAR_TEXT_LOOPBACK: from owner_open(); or -1. */
 	uint64_t accept_ms; /* When to accept more clients. */
@@ -210,7 +210,7 @@ struct inbound {
 	struct damper warnings;
 };
 
-/* inbound_server.c: move a node to the end of a list; NULL: off its list. */
+/* inbound_server.c: move a node to the end of a list; null: off its list. */
 void inbound_list_move(struct link_node *node, struct link_list *list);
 /* Trace a warning, but at most one a second, and fewer if they go on. */
 void inbound_warn(struct inbound *in, const char *what, const char *why);
@@ -221,7 +221,7 @@ void listen_close(struct inbound *in);
 
 /* inbound_evict.c: give the link the rank that fits its state. */
 void evict_rank(struct link *l);
-/* The link to evict for the first of `waiting` new clients; NULL: none yet. */
+/* The link to evict for the first of `waiting` new clients; null: none yet. */
 struct link *evict_victim(struct inbound *in, size_t waiting);
 
 /* inbound_memory.c: note what the link holds now. */
@@ -248,7 +248,7 @@ struct users *users_new(enum who_scope others);
 bool users_know_own(const struct users *u);
 /* Say so if the socket has to refuse some users. */
 void users_trace_unmapped(const struct users *u, const struct trace *trace);
-void users_free(struct users *u); /* NULL is fine. */
+void users_free(struct users *u); /* Null is fine. */
 /* Give the link the scope of its user, and the uid as its name. */
 void users_identify(struct link *l);
 /* Give the link its user's name, and over loopback the scope of that user's
@@ -292,7 +292,7 @@ bool request_receive_body(struct link *l, size_t most);
 /* Answer with an error, also if there is no request, and end the connection. */
 void request_refuse(struct link *l, enum problem_kind kind, const char *why);
 void request_free(struct link *l);
-/* The next value of a header, after the value `last`; NULL: the first one. */
+/* The next value of a header, after the value `last`; null: the first one. */
 const char *request_header(const struct inbound_request *r, const char *name,
 			   const char *last);
 
@@ -314,7 +314,7 @@ struct head_fault access_check(struct inbound_request *r);
 
 void access_hosts_init(struct inbound_hosts *h, const char *host,
 		       const char *more);
-/* Check the Host, the host in the target (data NULL: none), and the web page
+/* Check the Host, the host in the target (data null: none), and the web page
  * that has sent the request. */
 struct head_fault access_hosts_check(const struct inbound_request *r,
 				     const struct head *h,

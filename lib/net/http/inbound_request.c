@@ -32,7 +32,7 @@ static const char *const method_name[] = {
 	[INBOUND_DELETE] = "DELETE", [INBOUND_LOCK] = "LOCK",
 	[INBOUND_UNLOCK] = "UNLOCK",
 };
-_Static_assert(LEN(method_name) == INBOUND_UNLOCK + 1, "name every method");
+static_assert(LEN(method_name) == INBOUND_UNLOCK + 1, "name every method");
 
 /* ---- its memory ---- */
 
@@ -75,18 +75,18 @@ static char *
 put_field(char *to, const struct head *h, size_t i)
 {
 	const struct head_field *f = &h->fields[i];
-	const char *name = (f->name.data[0] | 0x20) != 'i'     ? NULL
+	const char *name = (f->name.data[0] | 0x20) != 'i'     ? nullptr
 			   : head_word_is(f->name, "If-Match") ? "If-Match"
 			   : head_word_is(f->name, "If-None-Match")
 				   ? "If-None-Match"
-				   : NULL;
+				   : nullptr;
 	struct slice first;
 
-	if (name != NULL && head_find(h, name, &first) > 1 &&
+	if (name != nullptr && head_find(h, name, &first) > 1 &&
 	    first.data != f->value.data)
 		return to;
 	to = put_text(put_text(to, f->name), f->value);
-	while (name != NULL && ++i < h->field_count) {
+	while (name != nullptr && ++i < h->field_count) {
 		if (!head_word_is(h->fields[i].name, name))
 			continue;
 		to[-1] = ',';
@@ -110,7 +110,7 @@ request_new(struct link *l, const struct head *h, struct slice url,
 	/* The URL and the fields are no longer than the head. The arguments are
 	 * at most 1.5 times as long as the URL: `a&` becomes three bytes. */
 	struct inbound_request *r =
-		mem_resize(NULL, sizeof *r + h->len + 2 * url.len + 8, 1);
+		mem_resize(nullptr, sizeof *r + h->len + 2 * url.len + 8, 1);
 	const char *query;
 	char *to;
 	size_t i;
@@ -139,7 +139,7 @@ request_free(struct link *l)
 	bytes_close(&l->request->body);
 	conn_pool_reclaim(&l->in->pool, &l->request->headers);
 	mem_free(l->request);
-	l->request = NULL;
+	l->request = nullptr;
 }
 
 /* Whether a browser asks for the status page of a member with certificates. */
@@ -148,8 +148,8 @@ is_for_page(const struct inbound_request *r)
 {
 	const char *accept = inbound_header(r, "Accept");
 
-	return r->link->in->trust != NULL && strcmp(r->path, "/") == 0 &&
-	       accept != NULL && strstr(accept, "text/html") != NULL;
+	return r->link->in->trust != nullptr && strcmp(r->path, "/") == 0 &&
+	       accept != nullptr && strstr(accept, "text/html") != nullptr;
 }
 
 /* Whether a browser that wants the status page is to ask its user for a token.
@@ -157,7 +157,7 @@ is_for_page(const struct inbound_request *r)
 static bool
 is_for_login(const struct inbound_request *r)
 {
-	return is_for_page(r) && r->link->conn.tls != NULL &&
+	return is_for_page(r) && r->link->conn.tls != nullptr &&
 	       inbound_switch(r, "login");
 }
 
@@ -200,7 +200,7 @@ write_help_page(struct bytes *out, const struct link *l, const char *why)
 		     "<p>Import ca.pem and a client certificate into this "
 		     "browser, and use https: see raft-cert(1).\n",
 		     in->port,
-		     l->conn.tls != NULL
+		     l->conn.tls != nullptr
 			     ? "<a href=\"?login\">log in</a>"
 			     : "open this address with https:// and log in");
 }
@@ -211,7 +211,7 @@ reply_refusal(struct inbound_request *r, enum problem_kind kind,
 {
 	const struct link *const l = r->link;
 	const char *type = "application/problem+json";
-	struct bytes body = {.data = NULL};
+	struct bytes body = {};
 
 	if (problem_code(kind) == RK_DENIED && is_for_login(r)) {
 		kind = PROBLEM_UNAUTHORIZED;
@@ -225,7 +225,7 @@ reply_refusal(struct inbound_request *r, enum problem_kind kind,
 		type = "text/html; charset=utf-8";
 		write_help_page(&body, l, why);
 	} else {
-		problem_encode(&body, kind, why, NULL, l->hint);
+		problem_encode(&body, kind, why, nullptr, l->hint);
 	}
 	inbound_reply(r, problem_status(kind), type, &body);
 }
@@ -233,7 +233,7 @@ reply_refusal(struct inbound_request *r, enum problem_kind kind,
 bool
 inbound_deny_page(struct inbound_request *r, const char *why)
 {
-	if (r->link == NULL || !is_for_page(r))
+	if (r->link == nullptr || !is_for_page(r))
 		return false;
 	reply_refusal(r, PROBLEM_FORBIDDEN, why);
 	return true;
@@ -242,19 +242,19 @@ inbound_deny_page(struct inbound_request *r, const char *why)
 void
 request_refuse(struct link *l, enum problem_kind kind, const char *why)
 {
-	static const struct head none = {.len = 0};
+	static const struct head none = {};
 	const struct inbound_settings *s = &l->in->settings;
 	char allow[INBOUND_ALLOW_BYTES] = INBOUND_METHODS;
 	struct inbound_request *r = l->request;
 
-	if (r == NULL)
+	if (r == nullptr)
 		r = request_new(l, &none,
 				(struct slice){(const uint8_t *)"", 0}, false);
 	l->in->counts.refused++;
 	/* Members that migrate to TLS try clear text first. */
 	if (kind != PROBLEM_SHUTTING_DOWN && kind != PROBLEM_TLS_REQUIRED)
 		inbound_warn(l->in, "request refused", why);
-	if (kind == PROBLEM_METHOD && s->allow != NULL)
+	if (kind == PROBLEM_METHOD && s->allow != nullptr)
 		s->allow(s->context, r->path, allow, sizeof allow);
 	if (kind == PROBLEM_METHOD)
 		inbound_add_header(r, "Allow", allow);
@@ -294,9 +294,9 @@ accept_options(struct inbound_request *r, struct slice method)
 	    memcmp(method.data, "OPTIONS", method.len) != 0 ||
 	    s->route(s->context, INBOUND_GET, r->path).scope != SCOPE_NONE)
 		return false;
-	if (s->allow != NULL)
+	if (s->allow != nullptr)
 		s->allow(s->context, r->path, allow, sizeof allow);
-	if (strstr(allow, method_name[INBOUND_GET]) == NULL)
+	if (strstr(allow, method_name[INBOUND_GET]) == nullptr)
 		return false;
 	inbound_add_header(r, "Allow", allow);
 	r->method = INBOUND_GET;
@@ -313,7 +313,7 @@ static const char *
 explain_clear_text(const struct link *l)
 {
 	struct inbound *in = l->in;
-	const bool has_socket = l->is_loopback && in->for_users != NULL &&
+	const bool has_socket = l->is_loopback && in->for_users != nullptr &&
 				!is_for_page(l->request);
 	char word[128] = "";
 
@@ -334,31 +334,33 @@ accept_head(struct link *l, const struct head *h)
 	const struct inbound_settings *s = &l->in->settings;
 	struct slice host;
 	const struct slice url = head_split_target(h->target, &host);
-	struct inbound_request *r = request_new(l, h, url, host.data != NULL);
+	struct inbound_request *r =
+		request_new(l, h, url, host.data != nullptr);
 	const char *why = head_check_path(
 		(struct slice){(const uint8_t *)r->url, strlen(r->url)});
 	const bool has_method = find_method(h->method, &r->method);
 	const struct head_fault fault = access_hosts_check(r, h, host);
 	size_t max;
 
-	if (l->conn.tls == NULL && l->who->scope == SCOPE_NONE && !l->is_user)
+	if (l->conn.tls == nullptr && l->who->scope == SCOPE_NONE &&
+	    !l->is_user)
 		return (struct head_fault){PROBLEM_TLS_REQUIRED,
 					   explain_clear_text(l)};
-	if (fault.why != NULL)
+	if (fault.why != nullptr)
 		return fault;
 	if (!has_method && !accept_options(r, h->method))
 		return (struct head_fault){PROBLEM_METHOD, "unknown method"};
-	if (why == NULL)
+	if (why == nullptr)
 		why = head_body_init(&r->framing, h);
-	if (why == NULL && is_of_peer(r) && r->method == INBOUND_POST &&
-	    inbound_header(r, "Content-Length") == NULL)
+	if (why == nullptr && is_of_peer(r) && r->method == INBOUND_POST &&
+	    inbound_header(r, "Content-Length") == nullptr)
 		why = "Content-Length is missing";
 	/* The part would replace the whole value (RFC 9110, 14.5). */
-	if (why == NULL &&
+	if (why == nullptr &&
 	    (r->method == INBOUND_PUT || r->method == INBOUND_POST) &&
-	    inbound_header(r, "Content-Range") != NULL)
+	    inbound_header(r, "Content-Range") != nullptr)
 		why = "Content-Range is not supported: send the whole value";
-	if (why != NULL)
+	if (why != nullptr)
 		return (struct head_fault){PROBLEM_BAD_REQUEST, why};
 	r->route = s->route(s->context, r->method, r->path);
 	max = r->route.body_limit;
@@ -383,7 +385,7 @@ await_body(struct link *l, const struct head *h)
 bool
 request_read_head(struct link *l)
 {
-	struct head_fault fault = {.why = NULL};
+	struct head_fault fault = {};
 	struct head *h = &l->in->head; /* Too large to zero for each call. */
 
 	conn_consume(&l->conn, head_empty_lines(conn_input(&l->conn)));
@@ -405,7 +407,7 @@ request_read_head(struct link *l)
 		fault = accept_head(l, h);
 		break;
 	}
-	if (fault.why != NULL) {
+	if (fault.why != nullptr) {
 		request_refuse(l, fault.kind, fault.why);
 		return true;
 	}
@@ -447,7 +449,7 @@ request_receive_body(struct link *l, size_t most)
 	struct head_fault fault;
 	uint8_t *to;
 
-	if (l->conn.tls != NULL || r->framing.stage != BODY_DATA ||
+	if (l->conn.tls != nullptr || r->framing.stage != BODY_DATA ||
 	    most > r->framing.left || most > r->body.cap - r->body.len)
 		return false;
 	to = r->body.data + r->body.len;
@@ -523,7 +525,7 @@ look_up(const char *list, const char *name, const char *last)
 {
 	const char *value;
 
-	if (last != NULL)
+	if (last != nullptr)
 		list = last + strlen(last) + 1;
 	for (; *list != '\0'; list = value + strlen(value) + 1) {
 		value = list + strlen(list) + 1;
@@ -531,7 +533,7 @@ look_up(const char *list, const char *name, const char *last)
 		    strcasecmp(list, name) == 0)
 			return value;
 	}
-	return NULL;
+	return nullptr;
 }
 
 const char *
@@ -539,29 +541,29 @@ request_header(const struct inbound_request *r, const char *name,
 	       const char *last)
 {
 	if ((r->name_lengths & length_bit(strlen(name))) == 0)
-		return NULL;
+		return nullptr;
 	return look_up(r->fields, name, last);
 }
 
 const char *
 inbound_header(const struct inbound_request *r, const char *name)
 {
-	return request_header(r, name, NULL);
+	return request_header(r, name, nullptr);
 }
 
 const char *
 inbound_query(const struct inbound_request *r, const char *name)
 {
-	return look_up(r->arguments, name, NULL);
+	return look_up(r->arguments, name, nullptr);
 }
 
 void
 inbound_query_all(const struct inbound_request *r, const char *name,
 		  struct bytes *values)
 {
-	const char *value = NULL;
+	const char *value = nullptr;
 
-	while ((value = look_up(r->arguments, name, value)) != NULL)
+	while ((value = look_up(r->arguments, name, value)) != nullptr)
 		bytes_printf(values, "%s\n", value);
 }
 
@@ -571,12 +573,12 @@ inbound_query_next(const struct inbound_request *r, const char *last,
 {
 	const char *name = r->arguments;
 
-	if (last != NULL) {
+	if (last != nullptr) {
 		name = last + strlen(last) + 1;
 		name += strlen(name) + 1;
 	}
 	if (*name == '\0')
-		return NULL;
+		return nullptr;
 	*value = name + strlen(name) + 1;
 	return name;
 }

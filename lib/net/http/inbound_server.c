@@ -37,26 +37,26 @@
 
 #define WARNING_STEP_MS 1000
 
-static const struct portion unlimited = {NEVER}, one_step = {0};
+static const struct portion unlimited = {NEVER}, one_step = {};
 
 void
 inbound_list_move(struct link_node *node, struct link_list *list)
 {
 	struct link_list *old = node->list;
 
-	if (old != NULL) {
-		*(node->prev != NULL ? &node->prev->next : &old->first) =
+	if (old != nullptr) {
+		*(node->prev != nullptr ? &node->prev->next : &old->first) =
 			node->next;
-		*(node->next != NULL ? &node->next->prev : &old->last) =
+		*(node->next != nullptr ? &node->next->prev : &old->last) =
 			node->prev;
 		old->count--;
 	}
 	node->list = list;
-	if (list == NULL)
+	if (list == nullptr)
 		return;
 	node->prev = list->last;
-	node->next = NULL;
-	*(list->last != NULL ? &list->last->next : &list->first) = node;
+	node->next = nullptr;
+	*(list->last != nullptr ? &list->last->next : &list->first) = node;
 	list->last = node;
 	list->count++;
 }
@@ -69,7 +69,7 @@ for_each_link(struct inbound *in, void (*visit)(struct link *l))
 	size_t i;
 
 	for (i = 0; i < RANKS; i++) {
-		for (node = in->ranks[i].first; node != NULL; node = next) {
+		for (node = in->ranks[i].first; node != nullptr; node = next) {
 			next = node->next;
 			visit(node->link);
 		}
@@ -133,21 +133,21 @@ inbound_open(const struct inbound_settings *settings, struct inbound **in,
 	struct inbound *n = mem_alloc(1, sizeof *n);
 	enum rk_code rc;
 
-	assert(settings->handle != NULL);
-	assert(settings->route != NULL);
-	assert(settings->trust != NULL ||
+	assert(settings->handle != nullptr);
+	assert(settings->route != nullptr);
+	assert(settings->trust != nullptr ||
 	       settings->clear_text != CLEAR_TEXT_NONE);
 	assert(settings->local_users < SCOPE_ADMIN);
 	n->settings = *settings;
 	n->kernel = -1;
 	/* Only access_hosts_init() uses these two strings, which belong to the
 	 * caller. */
-	n->settings.host = NULL;
-	n->settings.allowed_hosts = NULL;
+	n->settings.host = nullptr;
+	n->settings.allowed_hosts = nullptr;
 	access_hosts_init(&n->hosts, settings->host, settings->allowed_hosts);
 	n->reap_ms = n->accept_ms = NEVER;
 	n->verified_ms = clock_now_ms();
-	if (settings->trust != NULL)
+	if (settings->trust != nullptr)
 		n->trust = trust_ref(settings->trust);
 	n->pool.poller = poller_open();
 	if (n->pool.poller < 0)
@@ -172,11 +172,11 @@ inbound_open(const struct inbound_settings *settings, struct inbound **in,
 static void
 schedule_verify(struct link *l)
 {
-	if (l->conn.tls == NULL || l->state == LINK_HANDSHAKE ||
-	    l->refusal != NULL)
+	if (l->conn.tls == nullptr || l->state == LINK_HANDSHAKE ||
+	    l->refusal != nullptr)
 		return;
 	l->must_verify = true;
-	if (l->queue.list == NULL)
+	if (l->queue.list == nullptr)
 		inbound_list_move(&l->queue, &l->in->unverified);
 }
 
@@ -191,7 +191,7 @@ close_if_token(struct link *l)
 void
 inbound_set_trust(struct inbound *in, struct trust *trust)
 {
-	if (in->trust != NULL && !trust_keeps_tokens(trust, in->trust))
+	if (in->trust != nullptr && !trust_keeps_tokens(trust, in->trust))
 		for_each_link(in, close_if_token);
 	trust_ref(trust);
 	trust_unref(in->trust);
@@ -261,9 +261,9 @@ drive_queue(struct inbound *in, struct link_list *queue, struct portion portion)
 	uint64_t now_us;
 	struct link *l;
 
-	while (count-- > 0 && queue->first != NULL) {
+	while (count-- > 0 && queue->first != nullptr) {
 		l = queue->first->link;
-		inbound_list_move(&l->queue, NULL);
+		inbound_list_move(&l->queue, nullptr);
 		link_drive(l, portion);
 		now_us = clock_now_us();
 		pace(in, now_us);
@@ -278,9 +278,9 @@ inbound_flush(struct inbound *in)
 {
 	struct link *l;
 
-	while (in->answered.first != NULL) {
+	while (in->answered.first != nullptr) {
 		l = in->answered.first->link;
-		inbound_list_move(&l->queue, NULL);
+		inbound_list_move(&l->queue, nullptr);
 		link_flush(l);
 	}
 	in->burst_us = 0;
@@ -325,7 +325,7 @@ schedule_held(struct inbound *in, uint64_t now_ms)
 	struct link_node *node, *next;
 
 	in->held_ms = NEVER;
-	for (node = in->held.first; node != NULL; node = next) {
+	for (node = in->held.first; node != nullptr; node = next) {
 		const uint64_t due_ms = node->link->conn.flow.due_ms;
 
 		next = node->next;
@@ -358,7 +358,8 @@ run_timers(struct inbound *in)
 		if (in->reap_ms < now_ms + REAP_STEP_MS)
 			in->reap_ms = now_ms + REAP_STEP_MS;
 	}
-	if (in->trust != NULL && now_ms >= in->verified_ms + VERIFY_STEP_MS) {
+	if (in->trust != nullptr &&
+	    now_ms >= in->verified_ms + VERIFY_STEP_MS) {
 		in->verified_ms = now_ms;
 		for_each_link(in, schedule_verify);
 	}
@@ -369,7 +370,7 @@ run_timers(struct inbound *in)
 void
 inbound_run(struct inbound *in)
 {
-	const struct budget budget = in->settings.budget != NULL
+	const struct budget budget = in->settings.budget != nullptr
 					     ? *in->settings.budget
 					     : budget_new();
 	const struct portion requests = budget_portion(&budget);
@@ -426,7 +427,7 @@ inbound_close(struct inbound *in)
 {
 	int i;
 
-	if (in == NULL)
+	if (in == nullptr)
 		return;
 	in->is_closing = true;
 	for_each_link(in, link_schedule);

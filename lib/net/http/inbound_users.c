@@ -74,9 +74,9 @@ read_number(const char *path, int n, uint32_t otherwise)
 	char line[128], *p = line;
 	uint32_t number = otherwise;
 
-	if (f == NULL)
+	if (f == nullptr)
 		return otherwise;
-	if (fgets(line, sizeof line, f) != NULL) {
+	if (fgets(line, sizeof line, f) != nullptr) {
 		while (n-- > 0)
 			number = (uint32_t)strtoul(p, &p, 10);
 	}
@@ -99,11 +99,11 @@ static gid_t
 find_admins(void)
 {
 	char *record = mem_alloc(RECORD_BYTES, 1);
-	struct group group, *found = NULL;
+	struct group group, *found = nullptr;
 
 	getgrnam_r(ADMIN_GROUP, &group, record, RECORD_BYTES, &found);
 	mem_free(record);
-	return found != NULL ? group.gr_gid : NO_ID;
+	return found != nullptr ? group.gr_gid : NO_ID;
 }
 
 /* Whether the network namespace belongs to this user namespace, as in a
@@ -162,7 +162,7 @@ users_trace_unmapped(const struct users *u, const struct trace *trace)
 static void
 lookup_unref(struct lookup *k)
 {
-	if (k != NULL && atomic_fetch_sub(&k->references, 1) == 1)
+	if (k != nullptr && atomic_fetch_sub(&k->references, 1) == 1)
 		mem_free(k);
 }
 
@@ -171,7 +171,7 @@ users_free(struct users *u)
 {
 	size_t i;
 
-	for (i = 0; u != NULL && i < NAMES_MAX; i++)
+	for (i = 0; u != nullptr && i < NAMES_MAX; i++)
 		lookup_unref(u->lookups[i]);
 	mem_free(u);
 }
@@ -187,7 +187,7 @@ is_in_group(int fd, gid_t group)
 	size_t i;
 
 	/* The first call fails, and gives the size. */
-	if (getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, NULL, &len) == 0 ||
+	if (getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, nullptr, &len) == 0 ||
 	    errno != ERANGE)
 		return false;
 	groups = mem_alloc(len, 1);
@@ -207,7 +207,7 @@ scope_of(const struct link *l, bool is_in_admins)
 	const struct users *u = l->in->users;
 
 	if (l->uid == 0 || l->uid == u->own || is_in_admins)
-		return l->in->trust != NULL ? SCOPE_ADMIN : SCOPE_MEMBER;
+		return l->in->trust != nullptr ? SCOPE_ADMIN : SCOPE_MEMBER;
 	return u->others;
 }
 
@@ -271,12 +271,12 @@ users_explain(struct link *l, enum who_scope wanted)
 	const char *scope = who_scope_name(wanted);
 	char certificate[128] = "", setting[128] = "";
 
-	if (in->trust != NULL && wanted < SCOPE_ADMIN)
+	if (in->trust != nullptr && wanted < SCOPE_ADMIN)
 		snprintf(certificate, sizeof certificate,
 			 "or use a certificate (raft-setup invite --scope=%s "
 			 "--keys=PATTERN NAME); ",
 			 scope);
-	else if (in->trust != NULL)
+	else if (in->trust != nullptr)
 		snprintf(certificate, sizeof certificate,
 			 "or use a certificate with that scope; ");
 	if (wanted < SCOPE_ADMIN)
@@ -317,20 +317,20 @@ static void *
 look_up(void *user)
 {
 	char *record = mem_alloc(RECORD_BYTES, 1);
-	struct passwd entry, *found = NULL;
+	struct passwd entry, *found = nullptr;
 	struct lookup *k = user;
 
 	getpwuid_r(k->uid, &entry, record, RECORD_BYTES, &found);
-	if (found != NULL && who_name_is_valid(entry.pw_name) &&
+	if (found != nullptr && who_name_is_valid(entry.pw_name) &&
 	    strlen(entry.pw_name) < sizeof k->name &&
 	    entry.pw_name[strspn(entry.pw_name, "0123456789")] != '\0')
 		snprintf(k->name, sizeof k->name, "%s", entry.pw_name);
-	k->is_in_admins = found != NULL && k->admins != NO_ID &&
+	k->is_in_admins = found != nullptr && k->admins != NO_ID &&
 			  is_listed_in(found, k->admins);
 	mem_free(record);
 	k->is_done = true;
 	lookup_unref(k);
-	return NULL;
+	return nullptr;
 }
 
 /* Nobody joins the thread: a member must stop even if the name service
@@ -348,31 +348,31 @@ lookup_start(uid_t uid, gid_t admins, uint64_t now_ms)
 	k->begun_ms = now_ms;
 	if (thread_start(&thread, look_up, k, &ignored)) {
 		mem_free(k);
-		return NULL;
+		return nullptr;
 	}
 	pthread_detach(thread);
 	return k;
 }
 
 /* A recent or running look-up of the user, or else a new one in place of the
- * oldest. NULL: none can be started. */
+ * oldest. Null: none can be started. */
 static const struct lookup *
 lookup_of(struct users *u, uid_t uid, uint64_t now_ms)
 {
-	struct lookup **oldest = NULL, **k;
+	struct lookup **oldest = nullptr, **k;
 
 	for (k = u->lookups; k < u->lookups + NAMES_MAX; k++) {
-		if (*k != NULL && (*k)->uid == uid &&
+		if (*k != nullptr && (*k)->uid == uid &&
 		    (!(*k)->is_done || now_ms < (*k)->begun_ms + NAME_KEPT_MS))
 			return *k;
-		if (*k == NULL ||
-		    ((*k)->is_done && (oldest == NULL ||
-				       (*oldest != NULL &&
+		if (*k == nullptr ||
+		    ((*k)->is_done && (oldest == nullptr ||
+				       (*oldest != nullptr &&
 					(*k)->begun_ms < (*oldest)->begun_ms))))
 			oldest = k;
 	}
-	if (oldest == NULL)
-		return NULL;
+	if (oldest == nullptr)
+		return nullptr;
 	lookup_unref(*oldest);
 	return *oldest = lookup_start(uid, u->admins, now_ms);
 }
@@ -386,13 +386,13 @@ users_name(struct link *l)
 
 	/* The member cannot tell who this is. A known user without rights is
 	 * looked up, too, for the message that refuses it. */
-	if (l->refusal != NULL)
+	if (l->refusal != nullptr)
 		return true;
 	/* The database has nothing to add. */
 	if (l->is_loopback && l->who->scope >= SCOPE_ADMIN)
 		return true;
 	k = lookup_of(u, l->uid, now_ms);
-	if (k == NULL)
+	if (k == nullptr)
 		return true;
 	if (!k->is_done)
 		return now_ms >= k->begun_ms + LOOKUP_MS;

@@ -30,7 +30,7 @@ struct census_options {
 	bool adds_repairing;
 	/* Ask no member that an answer names, but request a survey. */
 	bool asks_only_given;
-	void (*done)(void *user); /* All have answered. May be NULL. */
+	void (*done)(void *user); /* All have answered. May be null. */
 	void *user;
 };
 
@@ -81,15 +81,15 @@ void census_again(struct census *s);
 /* RK_UNREACHABLE: `status` has no quorum only for lack of answers, or a member
  * is absent only because its name is still being resolved. RK_DENIED: only a
  * removed member has answered. */
-RK_CHECKED enum rk_code census_check(const struct census *s,
-				     const struct rk_cluster_status *status,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code census_check(const struct census *s,
+					const struct rk_cluster_status *status,
+					struct rk_error *err);
 
 /* Combine the answers. The caller frees `*out` with rk_cluster_status_free().
  * An error if no member has answered. */
-RK_CHECKED enum rk_code census_result(struct census *s,
-				      struct rk_cluster_status **out,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code census_result(struct census *s,
+					 struct rk_cluster_status **out,
+					 struct rk_error *err);
 
 /* Why the member `m` is not reachable. `status` must be from census_result().
  */

@@ -9,7 +9,7 @@
 
 struct query {
 	struct census *census;
-	struct outbound_call *call; /* NULL: not in flight. */
+	struct outbound_call *call; /* Null: not in flight. */
 	uint64_t sent_ms;
 	unsigned tries; /* That a proxy has answered. */
 	char url[LIMIT_URL_BYTES];
@@ -18,16 +18,16 @@ struct query {
 	bool is_indirect;   /* From a survey. */
 	bool has_replied;   /* Something is there, if only to refuse. */
 	bool is_distrusted; /* Its certificate was refused. */
-	json_t *root;       /* NULL: no valid answer. */
+	json_t *root;       /* Null: no valid answer. */
 	char *json;
 	struct rk_member_status member;
-	struct rk_error err; /* If `root` is NULL: the reason. */
+	struct rk_error err; /* If `root` is null: the reason. */
 	enum cause cause;    /* Of `err`. */
 };
 
 struct survey {
-	struct outbound_call *call; /* NULL: not in flight. */
-	const struct query *to;     /* NULL: none was requested. */
+	struct outbound_call *call; /* Null: not in flight. */
+	const struct query *to;     /* Null: none was requested. */
 	uint64_t sent_ms;
 	unsigned tries;
 	bool is_answered;
@@ -47,7 +47,7 @@ struct census {
 
 /* ---- census.c ---- */
 
-/* The query to `url`; NULL if there is none. */
+/* The query to `url`; null if there is none. */
 struct query *census_find(const struct census *s, const char *url,
 			  bool is_indirect);
 
@@ -61,7 +61,7 @@ const char *census_late_text(const struct outbound_call *call);
 /* The answer that describes the members best: that of the leader, or of the
  * member with the highest term. In the same term, a member that is not
  * repairing is preferred, unless its log is older, or it omits a member that
- * has answered. NULL if there is no answer. */
+ * has answered. Null if there is no answer. */
 struct query *census_source(const struct census *s);
 
 /* Write the addresses of the members that have not answered; returns their

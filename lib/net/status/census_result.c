@@ -20,21 +20,21 @@ struct result {
 	enum cause causes[]; /* One for each member. */
 };
 
-/* Why the query has no answer. These two accept NULL. */
+/* Why the query has no answer. These two accept null. */
 static const char *
 why_of(const struct query *q)
 {
-	if (q == NULL)
+	if (q == nullptr)
 		return "";
-	return q->call != NULL ? census_late_text(q->call) : q->err.text;
+	return q->call != nullptr ? census_late_text(q->call) : q->err.text;
 }
 
 static enum cause
 cause_of(const struct query *q)
 {
-	if (q == NULL)
+	if (q == nullptr)
 		return CAUSE_OTHER;
-	if (q->call == NULL)
+	if (q->call == nullptr)
 		return q->cause;
 	return outbound_awaits_lookup(q->call) ? CAUSE_LOOKUP_LATE : CAUSE_LATE;
 }
@@ -44,7 +44,8 @@ cause_of(const struct query *q)
 static bool
 is_unresolved(const struct query *q)
 {
-	return q != NULL && !q->is_indirect && cause_of(q) == CAUSE_LOOKUP_LATE;
+	return q != nullptr && !q->is_indirect &&
+	       cause_of(q) == CAUSE_LOOKUP_LATE;
 }
 
 static const struct query *
@@ -54,13 +55,13 @@ find_unresolved(const struct census *s)
 
 	while (i < s->count && !is_unresolved(s->queries[i]))
 		i++;
-	return i < s->count ? s->queries[i] : NULL;
+	return i < s->count ? s->queries[i] : nullptr;
 }
 
 bool
 census_lacks_address(const struct census *s)
 {
-	return find_unresolved(s) != NULL;
+	return find_unresolved(s) != nullptr;
 }
 
 static enum rk_code
@@ -71,7 +72,7 @@ explain_unresolved(const struct query *q, struct rk_error *err)
 	return error_hint(err, "check the name servers, or use addresses");
 }
 
-/* The failed query for the member at `url`, or NULL. A member knows the reason
+/* The failed query for the member at `url`, or null. A member knows the reason
  * better than a client whose requests do not arrive, or arrive at another
  * member. */
 static const struct query *
@@ -80,27 +81,28 @@ find_failed(const struct census *s, const char *url)
 	const struct query *q = census_find(s, url, false);
 	const struct query *indirect = census_find(s, url, true);
 
-	if (indirect != NULL && indirect->root == NULL &&
-	    (q == NULL || !q->has_replied || q->root != NULL))
+	if (indirect != nullptr && indirect->root == nullptr &&
+	    (q == nullptr || !q->has_replied || q->root != nullptr))
 		q = indirect;
-	return q != NULL && q->root == NULL ? q : NULL;
+	return q != nullptr && q->root == nullptr ? q : nullptr;
 }
 
 /* The answer of member `id` of the cluster of `source`; a direct one if
- * possible. NULL if there is none. */
+ * possible. Null if there is none. */
 static const struct query *
 query_of_member(const struct census *s, const struct query *source, rk_id id)
 {
-	const struct query *found = NULL;
+	const struct query *found = nullptr;
 	size_t i;
 
 	for (i = 0; i < s->count; i++) {
 		const struct query *q = s->queries[i];
 
-		if (q->root != NULL && q->member.id == id &&
+		if (q->root != nullptr && q->member.id == id &&
 		    strcmp(status_cluster(q->root),
 			   status_cluster(source->root)) == 0 &&
-		    (found == NULL || (found->is_indirect && !q->is_indirect)))
+		    (found == nullptr ||
+		     (found->is_indirect && !q->is_indirect)))
 			found = q;
 	}
 	return found;
@@ -118,8 +120,8 @@ census_list_absent(const struct census *s, const struct query *source,
 			    url)
 	{
 		if (count < LIMIT_MEMBERS && json_is_string(url) &&
-		    query_of_member(s, source, strtoull(name, NULL, 10)) ==
-			    NULL)
+		    query_of_member(s, source, strtoull(name, nullptr, 10)) ==
+			    nullptr)
 			urls[count++] = json_string_value(url);
 	}
 	return count;
@@ -141,7 +143,7 @@ chosen_cluster(const struct census *s)
 		size_t count =
 			json_object_size(json_object_get(root, "addresses"));
 
-		if (root == NULL || (cluster[0] != '\0' && count <= most))
+		if (root == nullptr || (cluster[0] != '\0' && count <= most))
 			continue;
 		most = count;
 		cluster = status_cluster(root);
@@ -181,8 +183,9 @@ omits_an_answer(const struct census *s, const struct query *q,
 	json_object_foreach(json_object_get(other->root, "addresses"), name,
 			    url)
 	{
-		if (json_object_get(own, name) == NULL &&
-		    query_of_member(s, other, strtoull(name, NULL, 10)) != NULL)
+		if (json_object_get(own, name) == nullptr &&
+		    query_of_member(s, other, strtoull(name, nullptr, 10)) !=
+			    nullptr)
 			return true;
 	}
 	return false;
@@ -207,15 +210,15 @@ struct query *
 census_source(const struct census *s)
 {
 	const char *cluster = chosen_cluster(s);
-	struct query *best = NULL;
+	struct query *best = nullptr;
 	size_t i;
 
 	for (i = 0; i < s->count; i++) {
 		struct query *q = s->queries[i];
 
-		if (q->root != NULL &&
+		if (q->root != nullptr &&
 		    strcmp(status_cluster(q->root), cluster) == 0 &&
-		    (best == NULL || is_better_source(s, q, best)))
+		    (best == nullptr || is_better_source(s, q, best)))
 			best = q;
 	}
 	return best;
@@ -224,7 +227,7 @@ census_source(const struct census *s)
 bool
 census_has_answer(const struct census *s)
 {
-	return census_source(s) != NULL;
+	return census_source(s) != nullptr;
 }
 
 bool
@@ -232,7 +235,8 @@ census_has_silent(const struct census *s)
 {
 	const struct query *source = census_source(s);
 	const char *urls[LIMIT_MEMBERS];
-	size_t count = source != NULL ? census_list_absent(s, source, urls) : 0;
+	size_t count =
+		source != nullptr ? census_list_absent(s, source, urls) : 0;
 
 	while (count > 0) {
 		if (cause_is_silence(cause_of(find_failed(s, urls[--count]))))
@@ -263,7 +267,7 @@ drop_foreign(struct census *s, const struct query *source)
 	for (i = 0; i < s->count; i++) {
 		struct query *q = s->queries[i];
 
-		if (q->root == NULL ||
+		if (q->root == nullptr ||
 		    strcmp(status_cluster(q->root), cluster) == 0)
 			continue;
 		q->is_foreign = true;
@@ -314,7 +318,7 @@ add_repairing(const struct census *s, struct rk_cluster_status *status)
 
 	for (i = 0; i < s->count; i++) {
 		q = s->queries[i];
-		if (q->root == NULL || !has_role(q, "repairing"))
+		if (q->root == nullptr || !has_role(q, "repairing"))
 			continue;
 		for (j = 0; j < status->count; j++) {
 			if (status->members[j].id == q->member.id)
@@ -345,9 +349,9 @@ fill_members(const struct census *s, const struct query *source,
 	json_object_foreach((json_t *)addresses, name, url)
 	{
 		m = &status->members[status->count++];
-		m->id = strtoull(name, NULL, 10);
+		m->id = strtoull(name, nullptr, 10);
 		q = query_of_member(s, source, m->id);
-		if (q != NULL) {
+		if (q != nullptr) {
 			*m = q->member;
 			m->json = mem_strdup(q->json);
 			m->indirect = q->is_indirect;
@@ -355,7 +359,7 @@ fill_members(const struct census *s, const struct query *source,
 		if (json_is_string(url))
 			snprintf(m->address, sizeof m->address, "%s",
 				 json_string_value(url));
-		if (q == NULL) {
+		if (q == nullptr) {
 			set_error(m, why_of(find_failed(s, m->address)));
 			m->witness = is_known_as_witness(s, m->id);
 		}
@@ -404,7 +408,7 @@ explain_silence(struct census *s, struct rk_error *err)
 	size_t i;
 
 	for (i = 0; i < s->count; i++) {
-		if (s->queries[i]->call != NULL)
+		if (s->queries[i]->call != nullptr)
 			error_set(&s->queries[i]->err, RK_UNREACHABLE, "%s",
 				  why_of(s->queries[i]));
 		if (s->queries[i]->err.code == RK_DENIED) {
@@ -443,7 +447,7 @@ show_old_voters(const struct query *source, struct rk_cluster_status *status)
 {
 	struct rk_member_status *m;
 
-	if (json_object_get(source->root, "old_voters") == NULL ||
+	if (json_object_get(source->root, "old_voters") == nullptr ||
 	    status->verdict == RK_NO_QUORUM)
 		return;
 	for (m = status->members; m < status->members + status->count; m++) {
@@ -481,9 +485,9 @@ census_result(struct census *s, struct rk_cluster_status **out,
 	      struct rk_error *err)
 {
 	struct query *source = census_source(s);
-	struct rk_cluster_status status = {.count = 0};
+	struct rk_cluster_status status = {};
 
-	if (source == NULL)
+	if (source == nullptr)
 		return explain_silence(s, err);
 	drop_foreign(s, source);
 	snprintf(status.cluster, sizeof status.cluster, "%s",
@@ -550,8 +554,8 @@ census_check(const struct census *s, const struct rk_cluster_status *status,
 			 "%zu voters answer here, and asking through one has "
 			 "failed: %s",
 			 up, voters,
-			 v->call != NULL || v->why[0] == '\0' ? OUTBOUND_LATE
-							      : v->why);
+			 v->call != nullptr || v->why[0] == '\0' ? OUTBOUND_LATE
+								 : v->why);
 }
 
 bool
@@ -563,7 +567,7 @@ census_has_timed_out(const struct census *s)
 		return true;
 	if (!census_has_answer(s))
 		return cause_is_silence(cause_of(s->queries[0]));
-	return v->call != NULL || v->why[0] == '\0' ||
+	return v->call != nullptr || v->why[0] == '\0' ||
 	       cause_is_silence(v->cause);
 }
 
@@ -572,7 +576,7 @@ rk_cluster_status_free(struct rk_cluster_status *status)
 {
 	size_t i;
 
-	if (status == NULL)
+	if (status == nullptr)
 		return;
 	for (i = 0; i < status->count; i++)
 		mem_free(status->members[i].json);

@@ -21,7 +21,7 @@ status_ending_clients(const struct rk_cluster_status *s)
 		{
 			known = json_string_value(json_object_get(all, name));
 			if (json_is_string(until) &&
-			    (known == NULL ||
+			    (known == nullptr ||
 			     strcmp(json_string_value(until), known) < 0))
 				json_object_set(all, name, until);
 		}
@@ -33,14 +33,14 @@ status_ending_clients(const struct rk_cluster_status *s)
 struct signers
 status_find_signers(const struct rk_cluster_status *s)
 {
-	struct signers found = {.count = 0};
+	struct signers found = {};
 	size_t i;
 
 	for (i = 0; i < s->count; i++) {
 		json_t *can = status_field(&s->members[i], "can_sign");
 
-		found.told += can != NULL;
-		found.untold += can == NULL && s->members[i].reachable;
+		found.told += can != nullptr;
+		found.untold += can == nullptr && s->members[i].reachable;
 		if (json_is_true(can) && found.count < LIMIT_MEMBERS)
 			found.ids[found.count++] = s->members[i].id;
 		json_decref(can);

@@ -22,14 +22,14 @@
 static const struct rk_member_status *
 find_leader(const struct rk_cluster_status *s)
 {
-	const struct rk_member_status *leader = NULL;
+	const struct rk_member_status *leader = nullptr;
 	size_t i;
 
 	for (i = 0; i < s->count; i++) {
 		const struct rk_member_status *m = &s->members[i];
 
 		if (m->reachable && strcmp(m->role, "leader") == 0 &&
-		    (leader == NULL || m->term > leader->term))
+		    (leader == nullptr || m->term > leader->term))
 			leader = m;
 	}
 	return leader;
@@ -45,7 +45,7 @@ verdict_has_error(const struct rk_member_status *m, const char *kind)
 	       strcmp(found, kind) == 0;
 }
 
-/* What is wrong with a member; NULL: nothing. */
+/* What is wrong with a member; null: nothing. */
 static const char *
 find_problem(const struct rk_member_status *m,
 	     const struct rk_member_status *leader)
@@ -68,7 +68,7 @@ find_problem(const struct rk_member_status *m,
 		return m->stream.state;
 	if (!m->witness && m->applied + APPLY_LAG_MOST < leader->commit)
 		return "behind in applying";
-	return NULL;
+	return nullptr;
 }
 
 static bool
@@ -81,7 +81,7 @@ is_full(const struct rk_member_status *m)
 static void
 add_full_disks(struct rk_cluster_status *s)
 {
-	struct bytes ids = {.data = NULL};
+	struct bytes ids = {};
 	size_t len = strlen(s->reason);
 	size_t count = 0;
 	size_t i;
@@ -117,7 +117,7 @@ add_down(struct rk_cluster_status *s, const struct rk_member_status *named)
 
 	for (m = s->members; m < s->members + s->count; m++) {
 		if (m != named && m->id != 0 && !m->reachable)
-			add_problem(s, m, find_problem(m, NULL));
+			add_problem(s, m, find_problem(m, nullptr));
 	}
 }
 
@@ -160,20 +160,20 @@ add_apart(struct rk_cluster_status *s, const struct rk_member_status *named,
 	}
 }
 
-/* The first member with a problem; NULL: there is none. One that only cannot
+/* The first member with a problem; null: there is none. One that only cannot
  * reach another comes last, as the other may name the cause. */
 static const struct rk_member_status *
 find_troubled(const struct rk_cluster_status *s,
 	      const struct rk_member_status *leader)
 {
-	const struct rk_member_status *m, *reporter = NULL;
+	const struct rk_member_status *m, *reporter = nullptr;
 
 	for (m = s->members; m < s->members + s->count; m++) {
 		const char *what = find_problem(m, leader);
 
 		if (what == m->error && verdict_has_error(m, "unreachable"))
-			reporter = reporter != NULL ? reporter : m;
-		else if (what != NULL)
+			reporter = reporter != nullptr ? reporter : m;
+		else if (what != nullptr)
 			return m;
 	}
 	return reporter;
@@ -188,7 +188,8 @@ explain_no_commit(struct rk_cluster_status *s,
 
 	snprintf(s->reason, sizeof s->reason, "%s", leader->error);
 	for (m = s->members; m < s->members + s->count; m++) {
-		if (m != leader && m->voter && find_problem(m, leader) != NULL)
+		if (m != leader && m->voter &&
+		    find_problem(m, leader) != nullptr)
 			add_problem(s, m, find_problem(m, leader));
 	}
 }
@@ -206,10 +207,10 @@ verdict_judge(struct rk_cluster_status *s)
 		if (m->reachable && m->term > s->term)
 			s->term = m->term;
 		voters += m->voter;
-		followers += m->voter && m->reachable && leader != NULL &&
+		followers += m->voter && m->reachable && leader != nullptr &&
 			     m->leader == leader->id && m->term == leader->term;
 	}
-	if (leader == NULL) {
+	if (leader == nullptr) {
 		if (!copies_are_missing(s, &start, s->reason, sizeof s->reason))
 			snprintf(s->reason, sizeof s->reason, "no leader");
 		add_full_disks(s);
@@ -226,7 +227,7 @@ verdict_judge(struct rk_cluster_status *s)
 	}
 	if (problem_is_lack_of_space(s)) {
 		add_full_disks(s);
-		add_down(s, NULL);
+		add_down(s, nullptr);
 		return;
 	}
 	if (verdict_has_error(leader, "no-commit")) {
@@ -235,9 +236,9 @@ verdict_judge(struct rk_cluster_status *s)
 	}
 	m = find_troubled(s, leader);
 	s->verdict = RK_DEGRADED;
-	if (m == NULL && !copies_reason(s, s->reason, sizeof s->reason))
+	if (m == nullptr && !copies_reason(s, s->reason, sizeof s->reason))
 		s->verdict = RK_HEALTHY;
-	if (m == NULL)
+	if (m == nullptr)
 		return;
 	if (m->id == 0)
 		snprintf(s->reason, sizeof s->reason, "%.120s: %s",

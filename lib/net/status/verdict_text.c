@@ -16,7 +16,7 @@ static const char *const verdict_name[] = {
 	[RK_DEGRADED] = "degraded",
 	[RK_NO_QUORUM] = "no-quorum",
 };
-_Static_assert(LEN(verdict_name) == RK_NO_QUORUM + 1, "name every verdict");
+static_assert(LEN(verdict_name) == RK_NO_QUORUM + 1, "name every verdict");
 
 const char *
 rk_verdict_name(enum rk_verdict verdict)

@@ -15,7 +15,7 @@
 /* What the members' replies say about the copies. */
 struct holders {
 	const struct rk_member_status
-		*witness; /* NULL: none is up and votes. */
+		*witness; /* Null: none is up and votes. */
 	size_t witness_count;
 	/* Of the entries that `witness` can pass on; 0: none votes. */
 	rk_index first;
@@ -66,7 +66,7 @@ static struct holders
 survey(const struct rk_cluster_status *s)
 {
 	const struct rk_member_status *m, *end = s->members + s->count;
-	struct holders c = {.witness = NULL};
+	struct holders c = {};
 	rk_index everywhere = 0, commit = 0, last;
 	bool votes = false;
 
@@ -81,8 +81,8 @@ survey(const struct rk_cluster_status *s)
 	}
 	if (!votes)
 		return c;
-	c.first = c.witness != NULL ? c.witness->first : commit + 1;
-	if (c.witness != NULL)
+	c.first = c.witness != nullptr ? c.witness->first : commit + 1;
+	if (c.witness != nullptr)
 		everywhere = number_of(c.witness, "witness_everywhere");
 	for (m = s->members; m < end; m++) {
 		if (!is_data_member(m))
@@ -94,7 +94,7 @@ survey(const struct rk_cluster_status *s)
 		last = last_of(m, everywhere);
 		c.complete += m->voter && m->reachable && last + 1 >= c.first;
 		c.is_second_up |= m->reachable;
-		if (c.second == NULL || last > c.second_last) {
+		if (c.second == nullptr || last > c.second_last) {
 			c.second = m;
 			c.second_last = last;
 		}
@@ -119,7 +119,7 @@ copies_reason(const struct rk_cluster_status *s, char *text, size_t size)
 			 c.witness_count);
 	else if (c.witness_count == 1 && c.data_voters < 2)
 		snprintf(text, size, "a witness needs two data members");
-	else if (has_gap(&c) && c.second != NULL)
+	else if (has_gap(&c) && c.second != nullptr)
 		snprintf(text, size, "member %" PRIu64 ": lacks entries",
 			 c.second->id);
 	else
@@ -190,7 +190,7 @@ describe_gap(const struct rk_cluster_status *s, const struct holders *c,
 {
 	char advice[64] = "Take";
 
-	if (c->second == NULL)
+	if (c->second == nullptr)
 		snprintf(advice, sizeof advice, "Add a data member, or take");
 	else if (!c->second->reachable)
 		snprintf(advice, sizeof advice,
@@ -212,12 +212,12 @@ copies_note(const struct rk_cluster_status *s, char text[COPIES_TEXT_BYTES])
 		return false;
 	if (has_gap(&c))
 		describe_gap(s, &c, text);
-	else if (c.second == NULL)
+	else if (c.second == nullptr)
 		snprintf(text, COPIES_TEXT_BYTES,
 			 "only member %" PRIu64 " has the history. Add a data "
 			 "member, or take a copy with raft-snapshot save",
 			 s->leader);
-	else if (!c.is_second_up && c.witness != NULL)
+	else if (!c.is_second_up && c.witness != nullptr)
 		describe_collecting(s, &c, text);
 	else
 		return false;
@@ -236,7 +236,7 @@ bool
 copies_are_missing(const struct rk_cluster_status *s, rk_id *start, char *text,
 		   size_t size)
 {
-	const struct rk_member_status *m, *best = NULL;
+	const struct rk_member_status *m, *best = nullptr;
 	const struct rk_member_status *witness = survey(s).witness;
 	size_t down = 0, len;
 
@@ -246,10 +246,11 @@ copies_are_missing(const struct rk_cluster_status *s, rk_id *start, char *text,
 			continue;
 		if (!m->reachable)
 			*start = down++ == 0 ? m->id : 0;
-		else if (best == NULL || m->last > best->last)
+		else if (best == nullptr || m->last > best->last)
 			best = m;
 	}
-	if (witness == NULL || best == NULL || best->last + 1 >= witness->first)
+	if (witness == nullptr || best == nullptr ||
+	    best->last + 1 >= witness->first)
 		return false;
 	len = (size_t)snprintf(text, size,
 			       "no leader: member %" PRIu64 " lacks entries "

@@ -1,7 +1,7 @@
 /* authority.c - create keys and certificates, in memory.
  *
  * `rc` is the result of GnuTLS: each step runs only if those before it have
- * succeeded. GnuTLS accepts NULL in its deinit functions. */
+ * succeeded. GnuTLS accepts null in its deinit functions. */
 
 #include "net/tls/authority.h"
 
@@ -54,7 +54,7 @@ finish(int rc, const char *what, gnutls_datum_t *text, struct bytes *out,
 void
 authority_wipe(struct bytes *secret)
 {
-	if (secret->data != NULL)
+	if (secret->data != nullptr)
 		explicit_bzero(secret->data, secret->cap);
 	bytes_close(secret);
 }
@@ -77,7 +77,7 @@ key_import(const struct bytes *text, gnutls_x509_privkey_t *key)
 
 	return rc < 0 ? rc
 		      : gnutls_x509_privkey_import2(
-				*key, &data, GNUTLS_X509_FMT_PEM, NULL, 0);
+				*key, &data, GNUTLS_X509_FMT_PEM, nullptr, 0);
 }
 
 /* ---- keys ---- */
@@ -85,8 +85,8 @@ key_import(const struct bytes *text, gnutls_x509_privkey_t *key)
 enum rk_code
 authority_make_key(struct bytes *key, struct rk_error *err)
 {
-	gnutls_datum_t text = {.data = NULL};
-	gnutls_x509_privkey_t k = NULL;
+	gnutls_datum_t text = {};
+	gnutls_x509_privkey_t k = nullptr;
 	int rc = gnutls_x509_privkey_init(&k);
 
 	if (rc >= 0)
@@ -95,7 +95,8 @@ authority_make_key(struct bytes *key, struct rk_error *err)
 			GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1), 0);
 	if (rc >= 0)
 		rc = gnutls_x509_privkey_export2_pkcs8(
-			k, GNUTLS_X509_FMT_PEM, NULL, GNUTLS_PKCS_PLAIN, &text);
+			k, GNUTLS_X509_FMT_PEM, nullptr, GNUTLS_PKCS_PLAIN,
+			&text);
 	gnutls_x509_privkey_deinit(k);
 	return finish(rc, "create a key", &text, key, err);
 }
@@ -104,9 +105,9 @@ enum rk_code
 authority_make_request(const struct bytes *key, struct bytes *request,
 		       struct rk_error *err)
 {
-	gnutls_datum_t text = {.data = NULL};
-	gnutls_x509_privkey_t k = NULL;
-	gnutls_x509_crq_t crq = NULL;
+	gnutls_datum_t text = {};
+	gnutls_x509_privkey_t k = nullptr;
+	gnutls_x509_crq_t crq = nullptr;
 	int rc = key_import(key, &k);
 
 	if (rc >= 0)
@@ -165,9 +166,9 @@ enum rk_code
 authority_make(const struct bytes *key, struct bytes *cert,
 	       struct rk_error *err)
 {
-	gnutls_datum_t text = {.data = NULL};
-	gnutls_x509_privkey_t k = NULL;
-	gnutls_x509_crt_t crt = NULL;
+	gnutls_datum_t text = {};
+	gnutls_x509_privkey_t k = nullptr;
+	gnutls_x509_crt_t crt = nullptr;
 	int rc = key_import(key, &k);
 
 	if (rc >= 0)
@@ -226,7 +227,7 @@ is_signed_by(gnutls_x509_crt_t crt, gnutls_x509_crt_t authority)
 bool
 authority_cert_is_signed_by(struct slice cert, const struct bytes *authority)
 {
-	gnutls_x509_crt_t crt = NULL, signer = NULL;
+	gnutls_x509_crt_t crt = nullptr, signer = nullptr;
 	const bool is_signed =
 		authority_cert_import(cert, GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
 		authority_cert_import(
@@ -245,7 +246,7 @@ static int
 copy_hosts(gnutls_x509_crt_t crt, gnutls_x509_crt_t authority,
 	   const struct cert_spec *spec)
 {
-	gnutls_x509_crt_t old = NULL;
+	gnutls_x509_crt_t old = nullptr;
 	unsigned i;
 	struct who owner;
 	char name[256];
@@ -260,7 +261,7 @@ copy_hosts(gnutls_x509_crt_t crt, gnutls_x509_crt_t authority,
 	for (i = 0; rc >= 0; i++) {
 		size = sizeof name;
 		kind = gnutls_x509_crt_get_subject_alt_name(old, i, name, &size,
-							    NULL);
+							    nullptr);
 		if (kind == GNUTLS_E_REQUESTED_DATA_NOT_AVAILABLE)
 			break;
 		if (kind == GNUTLS_SAN_DNSNAME || kind == GNUTLS_SAN_IPADDRESS)
@@ -282,7 +283,7 @@ add_hosts(gnutls_x509_crt_t crt, const char *const *hosts)
 
 	for (i = 0; i < LEN(loopback) && rc >= 0; i++)
 		rc = add_host(crt, loopback[i]);
-	for (host = hosts; *host != NULL && rc >= 0; host++) {
+	for (host = hosts; *host != nullptr && rc >= 0; host++) {
 		for (i = 0;
 		     i < LEN(loopback) && strcmp(*host, loopback[i]) != 0; i++)
 			;
@@ -296,7 +297,7 @@ add_hosts(gnutls_x509_crt_t crt, const char *const *hosts)
 static int
 set_owner(gnutls_x509_crt_t crt, const struct cert_spec *spec)
 {
-	struct bytes uri = {.data = NULL};
+	struct bytes uri = {};
 	int rc;
 
 	who_write(&uri, &spec->who);
@@ -305,7 +306,7 @@ set_owner(gnutls_x509_crt_t crt, const struct cert_spec *spec)
 	if (rc >= 0 && spec->is_renewable)
 		rc = add_name(crt, GNUTLS_SAN_URI, RENEW_URI,
 			      strlen(RENEW_URI));
-	if (rc >= 0 && spec->hosts != NULL)
+	if (rc >= 0 && spec->hosts != nullptr)
 		rc = add_hosts(crt, spec->hosts);
 	if (rc >= 0)
 		rc = gnutls_x509_crt_set_basic_constraints(crt, 0, -1);
@@ -326,11 +327,11 @@ set_owner(gnutls_x509_crt_t crt, const struct cert_spec *spec)
 static int
 set_marks(gnutls_x509_crt_t crt, const struct cert_spec *spec)
 {
-	struct bytes marks = {.data = NULL};
-	gnutls_x509_crt_t old = NULL;
+	struct bytes marks = {};
+	gnutls_x509_crt_t old = nullptr;
 	int rc;
 
-	if (spec->like.len == 0 && spec->after != NULL)
+	if (spec->like.len == 0 && spec->after != nullptr)
 		revocations_of(spec->after, spec->who.name, &marks);
 	else if (spec->like.len > 0 &&
 		 authority_cert_import(spec->like, GNUTLS_X509_FMT_PEM, &old) >=
@@ -360,8 +361,8 @@ signer_open(struct signer *s, const struct bytes *cert, const struct bytes *key)
 	rc = authority_cert_import((struct slice){cert->data, cert->len},
 				   GNUTLS_X509_FMT_PEM, &s->crt);
 	if (rc >= 0)
-		rc = gnutls_x509_crt_get_subject_key_id(s->crt, s->key_id,
-							&s->key_id_len, NULL);
+		rc = gnutls_x509_crt_get_subject_key_id(
+			s->crt, s->key_id, &s->key_id_len, nullptr);
 	return rc < 0 ? rc : key_import(key, &s->key);
 }
 
@@ -378,8 +379,8 @@ static int
 begin_from_request(struct slice request, gnutls_x509_crt_t *crt)
 {
 	const gnutls_datum_t data = datum(request);
-	gnutls_x509_crq_t crq = NULL;
-	gnutls_pubkey_t key = NULL;
+	gnutls_x509_crq_t crq = nullptr;
+	gnutls_pubkey_t key = nullptr;
 	int rc = gnutls_x509_crq_init(&crq);
 
 	if (rc >= 0)
@@ -402,8 +403,8 @@ begin_from_request(struct slice request, gnutls_x509_crt_t *crt)
 bool
 authority_request_matches(struct slice request, struct slice cert)
 {
-	struct bytes asked = {.data = NULL}, own = {.data = NULL};
-	gnutls_x509_crt_t crt = NULL;
+	struct bytes asked = {}, own = {};
+	gnutls_x509_crt_t crt = nullptr;
 	const bool matches = begin_from_request(request, &crt) >= 0 &&
 			     authority_cert_write_pin(crt, &asked) &&
 			     authority_cert_pin(cert, &own) &&
@@ -439,8 +440,8 @@ authority_sign(const struct bytes *authority, const struct bytes *authority_key,
 {
 	const char *unit = spec->who.scope == SCOPE_MEMBER ? "raftkit member"
 							   : "raftkit client";
-	gnutls_datum_t text = {.data = NULL};
-	gnutls_x509_crt_t crt = NULL;
+	gnutls_datum_t text = {};
+	gnutls_x509_crt_t crt = nullptr;
 	struct signer s;
 	int rc = begin_from_request(request, &crt);
 
@@ -483,7 +484,7 @@ has_renew_uri(gnutls_x509_crt_t crt)
 	do {
 		size = sizeof uri;
 		kind = gnutls_x509_crt_get_subject_alt_name(crt, i++, uri,
-							    &size, NULL);
+							    &size, nullptr);
 		if (kind == GNUTLS_SAN_URI && size == strlen(RENEW_URI) &&
 		    memcmp(uri, RENEW_URI, size) == 0)
 			return true;
@@ -504,10 +505,10 @@ has_default_life(const struct cert_info *facts)
 bool
 authority_cert_read(struct slice cert, struct cert_info *facts)
 {
-	gnutls_x509_crt_t crt = NULL;
+	gnutls_x509_crt_t crt = nullptr;
 	bool ok = false;
 
-	*facts = (struct cert_info){.until_s = 0};
+	*facts = (struct cert_info){};
 	if (authority_cert_import(cert, GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
 	    revocations_serial_of(crt, facts->serial)) {
 		facts->from_s = gnutls_x509_crt_get_activation_time(crt);
@@ -537,7 +538,7 @@ authority_cert_write_pin(gnutls_x509_crt_t crt, struct bytes *pin)
 bool
 authority_cert_pin(struct slice cert, struct bytes *pin)
 {
-	gnutls_x509_crt_t crt = NULL;
+	gnutls_x509_crt_t crt = nullptr;
 	const bool ok =
 		authority_cert_import(cert, GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
 		authority_cert_write_pin(crt, pin);
@@ -550,7 +551,7 @@ void
 authority_pin(const struct bytes *authority, char pin[PIN_TEXT])
 {
 	static const char label[] = "-----BEGIN ";
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	size_t count = 0, at;
 
 	for (at = 0; at + strlen(label) <= authority->len; at++)
@@ -585,8 +586,8 @@ authority_revoke(const struct bytes *authority,
 		 struct rk_error *err)
 {
 	const time_t now = now_s();
-	gnutls_datum_t text = {.data = NULL};
-	gnutls_x509_crl_t crl = NULL;
+	gnutls_datum_t text = {};
+	gnutls_x509_crl_t crl = nullptr;
 	uint8_t number[8];
 	struct signer s;
 	size_t i;

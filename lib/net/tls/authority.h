@@ -19,14 +19,14 @@
 /* The contents of a new certificate. */
 struct cert_spec {
 	struct who who;
-	/* Names and addresses by which others reach a member; NULL-ended. */
+	/* Names and addresses by which others reach a member; null-ended. */
 	const char *const *hosts;
 	/* In place of `hosts`: copy them from this older certificate, which
 	 * must have the same owner and authority. */
 	struct slice like;
 	/* Its lifetime; 0: CERT_DAYS. It never outlives the authority. */
 	uint64_t valid_ms;
-	/* The revocations that precede it; may be NULL. With `like`, it follows
+	/* The revocations that precede it; may be null. With `like`, it follows
 	 * only those that the older certificate follows. */
 	const struct revocations *after;
 	bool is_renewable; /* For a client; see struct cert_info. */
@@ -52,35 +52,35 @@ cert_life_s(int64_t from_s, int64_t until_s)
 }
 
 /* A new key (ECDSA P-256). The caller clears it with authority_wipe(). */
-RK_CHECKED enum rk_code authority_make_key(struct bytes *key,
-					   struct rk_error *err);
+[[nodiscard]] enum rk_code authority_make_key(struct bytes *key,
+					      struct rk_error *err);
 
 /* A new, self-signed authority. */
-RK_CHECKED enum rk_code authority_make(const struct bytes *key,
-				       struct bytes *cert,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code authority_make(const struct bytes *key,
+					  struct bytes *cert,
+					  struct rk_error *err);
 
 /* A certificate signing request for `key`. */
-RK_CHECKED enum rk_code authority_make_request(const struct bytes *key,
-					       struct bytes *request,
-					       struct rk_error *err);
+[[nodiscard]] enum rk_code authority_make_request(const struct bytes *key,
+						  struct bytes *request,
+						  struct rk_error *err);
 
 /* Whether the sender of `request` has the key of `cert`. */
 bool authority_request_matches(struct slice request, struct slice cert);
 
 /* Sign a certificate for the key of a request. The rest of the request is
  * ignored. RK_USAGE if the request is not valid. */
-RK_CHECKED enum rk_code
+[[nodiscard]] enum rk_code
 authority_sign(const struct bytes *authority, const struct bytes *authority_key,
 	       struct slice request, const struct cert_spec *spec,
 	       struct bytes *cert, struct rk_error *err);
 
 /* A new revocation list with these entries. */
-RK_CHECKED enum rk_code authority_revoke(const struct bytes *authority,
-					 const struct bytes *authority_key,
-					 const struct revocations *revoked,
-					 struct bytes *list,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code authority_revoke(const struct bytes *authority,
+					    const struct bytes *authority_key,
+					    const struct revocations *revoked,
+					    struct bytes *list,
+					    struct rk_error *err);
 
 /* Read a certificate; false if it is not valid PEM, or names no member or
  * client. */

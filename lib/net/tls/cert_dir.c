@@ -38,7 +38,7 @@
 #define HOSTS_MAX 32
 
 struct hosts {
-	const char *names[HOSTS_MAX + 1]; /* Ended by NULL. */
+	const char *names[HOSTS_MAX + 1]; /* Ended by null. */
 	char texts[HOSTS_MAX][256];
 	size_t count;
 };
@@ -66,9 +66,9 @@ add_full_name(struct hosts *h, const char *name)
 				       .ai_socktype = SOCK_STREAM};
 	struct addrinfo *found;
 
-	if (getaddrinfo(name, NULL, &hints, &found) != 0)
+	if (getaddrinfo(name, nullptr, &hints, &found) != 0)
 		return;
-	if (found->ai_canonname != NULL)
+	if (found->ai_canonname != nullptr)
 		add_name(h, found->ai_canonname);
 	freeaddrinfo(found);
 }
@@ -83,9 +83,9 @@ add_address(struct hosts *h, const struct sockaddr *address)
 
 	/* An address with a zone, such as fe80::1%eth0, means nothing
 	 * elsewhere. */
-	if (getnameinfo(address, len, number, sizeof number, NULL, 0,
+	if (getnameinfo(address, len, number, sizeof number, nullptr, 0,
 			NI_NUMERICHOST) == 0 &&
-	    strchr(number, '%') == NULL)
+	    strchr(number, '%') == nullptr)
 		add_name(h, number);
 }
 
@@ -96,7 +96,7 @@ hosts_of_machine(struct hosts *h)
 	const struct ifaddrs *i;
 	char name[256] = "";
 
-	*h = (struct hosts){.count = 0};
+	*h = (struct hosts){};
 	if (gethostname(name, sizeof name - 1) == 0) {
 		add_name(h, name);
 		add_full_name(h, name);
@@ -106,9 +106,10 @@ hosts_of_machine(struct hosts *h)
 	add_name(h, "::1");
 	if (getifaddrs(&all) < 0)
 		return;
-	for (i = all; i != NULL; i = i->ifa_next) {
-		if (i->ifa_addr != NULL && (i->ifa_addr->sa_family == AF_INET ||
-					    i->ifa_addr->sa_family == AF_INET6))
+	for (i = all; i != nullptr; i = i->ifa_next) {
+		if (i->ifa_addr != nullptr &&
+		    (i->ifa_addr->sa_family == AF_INET ||
+		     i->ifa_addr->sa_family == AF_INET6))
 			add_address(h, i->ifa_addr);
 	}
 	freeifaddrs(all);
@@ -143,7 +144,7 @@ enum rk_code
 cert_dir_revocations(const char *dir, struct revocations *revoked,
 		     struct rk_error *err)
 {
-	struct bytes list = {.data = NULL};
+	struct bytes list = {};
 	enum rk_code rc = cert_dir_read_list(dir, TLS_REVOKED, &list, err);
 
 	if (!rc && !revocations_read(revoked, &list))
@@ -168,7 +169,7 @@ cert_dir_read_authority(const char *dir, struct authority *a,
 {
 	enum rk_code rc;
 
-	*a = (struct authority){.cert = {.data = NULL}};
+	*a = (struct authority){.cert = {}};
 	rc = cert_dir_read(dir, TLS_AUTHORITY, PEM_BYTES, &a->cert, err);
 	if (!rc)
 		rc = cert_dir_read(dir, TLS_AUTHORITY_KEY, PEM_BYTES, &a->key,
@@ -204,7 +205,7 @@ save_issued(const char *dir, const struct cert_spec *spec,
 bool
 cert_dir_has_issued(const char *dir, struct slice cert, struct cert_info *facts)
 {
-	struct bytes authority = {.data = NULL};
+	struct bytes authority = {};
 	struct rk_error ignored;
 	const bool has = cert.len > 0 && authority_cert_read(cert, facts) &&
 			 cert_dir_read(dir, TLS_AUTHORITY, PEM_BYTES,
@@ -230,14 +231,14 @@ cert_dir_sign(const char *dir, struct slice request,
 	      const struct cert_spec *spec, struct bytes *cert,
 	      struct rk_error *err)
 {
-	struct revocations known = {.count = 0};
+	struct revocations known = {};
 	struct cert_spec whole = *spec;
 	struct authority a;
 	enum rk_code rc = cert_dir_read_authority(dir, &a, err);
 	size_t i;
 
 	whole.after = &known;
-	for (i = 0; spec->after != NULL && i < spec->after->count; i++)
+	for (i = 0; spec->after != nullptr && i < spec->after->count; i++)
 		revocations_add(&known, spec->after->serials[i]);
 	if (!rc)
 		rc = cert_dir_revocations(dir, &known, err);
@@ -255,7 +256,7 @@ enum rk_code
 cert_dir_check_signer(const char *dir, struct rk_error *err)
 {
 	char *issued = file_path(dir, ISSUED);
-	struct bytes request = {.data = NULL};
+	struct bytes request = {};
 	struct authority a;
 	enum rk_code rc = cert_dir_read_authority(dir, &a, err);
 
@@ -281,7 +282,7 @@ static enum rk_code
 copy_file(const char *dir, const char *to, const char *name,
 	  struct rk_error *err)
 {
-	struct bytes list = {.data = NULL};
+	struct bytes list = {};
 	enum rk_code rc = cert_dir_read_list(dir, name, &list, err);
 
 	if (!rc)
@@ -296,8 +297,8 @@ static enum rk_code
 issue_files(const char *dir, const char *to, const struct cert_spec *spec,
 	    struct rk_error *err)
 {
-	struct bytes key = {.data = NULL}, request = {.data = NULL};
-	struct bytes cert = {.data = NULL};
+	struct bytes key = {}, request = {};
+	struct bytes cert = {};
 	enum rk_code rc = authority_make_key(&key, err);
 
 	if (!rc)
@@ -363,7 +364,7 @@ rk_cert_new(const char *dir, const char *const *hosts, uint64_t valid_ms,
 {
 	static const char *const names[] = {TLS_AUTHORITY, TLS_AUTHORITY_KEY,
 					    TLS_CERT, TLS_KEY};
-	struct bytes key = {.data = NULL}, cert = {.data = NULL};
+	struct bytes key = {}, cert = {};
 	struct hosts own;
 	struct cert_spec spec = {
 		.who = who_member(1), .hosts = hosts, .valid_ms = valid_ms};
@@ -388,7 +389,7 @@ rk_cert_new(const char *dir, const char *const *hosts, uint64_t valid_ms,
 	bytes_close(&cert);
 	if (rc)
 		return rc;
-	if (hosts == NULL || hosts[0] == NULL) {
+	if (hosts == nullptr || hosts[0] == nullptr) {
 		hosts_of_machine(&own);
 		spec.hosts = own.names;
 	}
@@ -408,7 +409,7 @@ rk_cert_member(const char *dir, rk_id id, const char *const *hosts,
 	if (id == 0 || id > LIMIT_NUMBER)
 		return error_set(err, RK_USAGE,
 				 "%" PRIu64 " is not the id of a member", id);
-	if (hosts == NULL || hosts[0] == NULL)
+	if (hosts == nullptr || hosts[0] == nullptr)
 		return error_set(
 			err, RK_USAGE,
 			"member %" PRIu64 " needs a host name or address", id);
@@ -430,10 +431,10 @@ cert_dir_owner(const char *name, enum rk_scope scope, const char *const *keys,
 				 (int)scope);
 	*who = (struct who){.scope = (enum who_scope)scope};
 	snprintf(who->name, sizeof who->name, "%s", name);
-	if (keys != NULL && keys[0] == NULL)
+	if (keys != nullptr && keys[0] == nullptr)
 		return error_set(err, RK_USAGE,
 				 "the list of patterns is empty");
-	for (; keys != NULL && *keys != NULL; keys++) {
+	for (; keys != nullptr && *keys != nullptr; keys++) {
 		if (who_add_keys(who, *keys, err))
 			return err->code;
 	}
@@ -456,7 +457,7 @@ enum rk_code
 rk_cert_client(const char *dir, const char *name, enum rk_scope scope,
 	       uint64_t valid_ms, struct rk_error *err)
 {
-	return rk_cert_client_keys(dir, name, scope, NULL, valid_ms, err);
+	return rk_cert_client_keys(dir, name, scope, nullptr, valid_ms, err);
 }
 
 enum rk_code
@@ -466,7 +467,7 @@ cert_dir_begin(const char *dir, bool takes_key, struct joining *j,
 	enum rk_code rc = check_absent(dir, TLS_CERT, err);
 	struct rk_error ignored;
 
-	*j = (struct joining){.key = {.data = NULL}};
+	*j = (struct joining){.key = {}};
 	/* Its certificate and its lists would be replaced. But an interrupted
 	 * attempt may have got that key. */
 	if (!rc && !(takes_key && cert_dir_has_file(dir, NEW_KEY)))
@@ -501,7 +502,7 @@ static enum rk_code
 write_text(const char *dir, const char *name, const char *text,
 	   struct rk_error *err)
 {
-	if (text == NULL)
+	if (text == nullptr)
 		return RK_OK;
 	return file_replace(dir, name,
 			    (struct slice){(const uint8_t *)text, strlen(text)},
@@ -534,7 +535,7 @@ cert_dir_read_own(const char *dir, struct bytes *cert, struct bytes *request,
 		  struct rk_error *err)
 {
 	char *path = file_path(dir, TLS_CERT);
-	struct bytes key = {.data = NULL};
+	struct bytes key = {};
 	enum rk_code rc = file_read_whole(path, PEM_BYTES, cert, err);
 
 	if (!rc)

@@ -32,19 +32,21 @@ bool cert_dir_has_issued(const char *dir, struct slice cert,
  * It follows the revocations of `dir`, besides those of `spec`. RK_ABSENT if
  * `dir` has no key of an authority; RK_DENIED if it would renew a revoked
  * certificate. */
-RK_CHECKED enum rk_code cert_dir_sign(const char *dir, struct slice request,
-				      const struct cert_spec *spec,
-				      struct bytes *cert, struct rk_error *err);
+[[nodiscard]] enum rk_code cert_dir_sign(const char *dir, struct slice request,
+					 const struct cert_spec *spec,
+					 struct bytes *cert,
+					 struct rk_error *err);
 
 /* Check the description of a client, and load GnuTLS. */
-RK_CHECKED enum rk_code cert_dir_owner(const char *name, enum rk_scope scope,
-				       const char *const *keys, struct who *who,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code cert_dir_owner(const char *name, enum rk_scope scope,
+					  const char *const *keys,
+					  struct who *who,
+					  struct rk_error *err);
 
 /* Whether `dir` can sign. RK_ABSENT: it has no key of an authority; RK_FAILED:
  * the key cannot be used, or no copy can be kept. */
-RK_CHECKED enum rk_code cert_dir_check_signer(const char *dir,
-					      struct rk_error *err);
+[[nodiscard]] enum rk_code cert_dir_check_signer(const char *dir,
+						 struct rk_error *err);
 
 /* A directory that waits for its certificate. An invitation is bound to the
  * first key that uses it. So the key is on disk before it is used, and the
@@ -57,12 +59,13 @@ struct joining {
 /* Create the directory and a key. RK_REJECTED if it has a certificate, or
  * another key. `takes_key`: it asks for the authority's key. Call
  * cert_dir_end() also after a failure. */
-RK_CHECKED enum rk_code cert_dir_begin(const char *dir, bool takes_key,
-				       struct joining *j, struct rk_error *err);
+[[nodiscard]] enum rk_code cert_dir_begin(const char *dir, bool takes_key,
+					  struct joining *j,
+					  struct rk_error *err);
 /* `rc` is the result of all steps. */
 void cert_dir_end(const char *dir, struct joining *j, enum rk_code rc);
 
-/* The files that come with a new certificate; each may be NULL. */
+/* The files that come with a new certificate; each may be null. */
 struct cert_texts {
 	const char *cert;
 	const char *authority;
@@ -72,39 +75,39 @@ struct cert_texts {
 	bool shares_key; /* The cluster does, even if not with this member. */
 };
 /* Write `texts` and the key to a directory. */
-RK_CHECKED enum rk_code cert_dir_keep(const char *dir, struct joining *j,
-				      const struct cert_texts *texts,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code cert_dir_keep(const char *dir, struct joining *j,
+					 const struct cert_texts *texts,
+					 struct rk_error *err);
 
 /* The directory's own certificate, and a request with the same key. The former
  * must not be a symbolic link, which a renewal would replace. */
-RK_CHECKED enum rk_code cert_dir_read_own(const char *dir, struct bytes *cert,
-					  struct bytes *request,
-					  struct rk_error *err);
-/* Store `cert`, if it has the owner and the authority of `old`. */
-RK_CHECKED enum rk_code cert_dir_replace_own(const char *dir,
-					     const struct bytes *old,
-					     const char *cert,
+[[nodiscard]] enum rk_code cert_dir_read_own(const char *dir,
+					     struct bytes *cert,
+					     struct bytes *request,
 					     struct rk_error *err);
+/* Store `cert`, if it has the owner and the authority of `old`. */
+[[nodiscard]] enum rk_code cert_dir_replace_own(const char *dir,
+						const struct bytes *old,
+						const char *cert,
+						struct rk_error *err);
 
 /* The three steps in which `dir` gets the copies of another signer. `*lacks`:
  * the request names one that the answering directory has not. */
-RK_CHECKED enum rk_code cert_dir_ask_copies(const char *dir,
-					    struct bytes *request,
-					    struct rk_error *err);
-RK_CHECKED enum rk_code cert_dir_offer_copies(const char *dir,
-					      struct slice request,
-					      struct bytes *answer, bool *lacks,
-					      struct rk_error *err);
-RK_CHECKED enum rk_code cert_dir_take_copies(const char *dir,
-					     struct slice answer,
-					     struct rk_error *err);
+[[nodiscard]] enum rk_code cert_dir_ask_copies(const char *dir,
+					       struct bytes *request,
+					       struct rk_error *err);
+[[nodiscard]] enum rk_code
+cert_dir_offer_copies(const char *dir, struct slice request,
+		      struct bytes *answer, bool *lacks, struct rk_error *err);
+[[nodiscard]] enum rk_code cert_dir_take_copies(const char *dir,
+						struct slice answer,
+						struct rk_error *err);
 
 /* Add to the lists in the authority's `dir` what `other` has in addition, and
  * sign them. RK_ABSENT if `dir` has no key of an authority. */
-RK_CHECKED enum rk_code cert_dir_merge(const char *dir,
-				       const struct lists *other,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code cert_dir_merge(const char *dir,
+					  const struct lists *other,
+					  struct rk_error *err);
 
 enum lists_union {
 	LISTS_UNITED, /* Or there was nothing to do. */
@@ -119,8 +122,8 @@ enum lists_union cert_dir_unite(const char *dir, const struct lists *own,
 				struct lists *other);
 
 /* The trust of an admin for an hour. Key and certificate are only in memory. */
-RK_CHECKED enum rk_code cert_dir_lend(const char *dir, struct trust **trust,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code cert_dir_lend(const char *dir, struct trust **trust,
+					 struct rk_error *err);
 
 /* See authority_pin(). */
 void cert_dir_pin(const char *dir, char pin[PIN_TEXT]);
@@ -145,9 +148,9 @@ struct issued_summary {
 };
 
 /* The caller frees `certs`, also after a failure. */
-RK_CHECKED enum rk_code cert_dir_summarize(const char *dir,
-					   struct issued_summary *summary,
-					   struct rk_error *err);
+[[nodiscard]] enum rk_code cert_dir_summarize(const char *dir,
+					      struct issued_summary *summary,
+					      struct rk_error *err);
 
 /* When `dir` has last issued a certificate, in nanoseconds; never 0. */
 uint64_t cert_dir_issued_ns(const char *dir);

@@ -21,12 +21,12 @@ cert_dir_each_issued(const char *dir,
 		     void *user, struct rk_error *err)
 {
 	char *issued = file_path(dir, ISSUED);
-	char **names = NULL;
+	char **names = nullptr;
 	size_t count = 0, i;
 	enum rk_code rc = file_list(issued, &names, &count, err);
 
 	for (i = 0; i < count && !rc; i++) {
-		struct bytes cert = {.data = NULL};
+		struct bytes cert = {};
 		struct cert_info facts;
 		struct rk_error own;
 
@@ -65,7 +65,7 @@ static void
 put_serial(void *user, struct slice cert, const struct cert_info *facts)
 {
 	(void)cert;
-	json_put_word(user, NULL, facts->serial);
+	json_put_word(user, nullptr, facts->serial);
 }
 
 enum rk_code
@@ -93,8 +93,8 @@ compare(void *user, struct slice cert, const struct cert_info *facts)
 	struct comparison *c = user;
 	const json_t *known = json_object_get(c->theirs, facts->serial);
 
-	if (known == NULL && c->sent_count++ < CERTS_MOST)
-		json_put_text(c->answer, NULL, (const char *)cert.data,
+	if (known == nullptr && c->sent_count++ < CERTS_MOST)
+		json_put_text(c->answer, nullptr, (const char *)cert.data,
 			      cert.len);
 	if (json_is_false(known)) {
 		c->shared_count++;
@@ -107,7 +107,7 @@ cert_dir_offer_copies(const char *dir, struct slice request,
 		      struct bytes *answer, bool *lacks, struct rk_error *err)
 {
 	struct comparison c = {.answer = answer};
-	json_t *root = NULL, *serials, *serial;
+	json_t *root = nullptr, *serials, *serial;
 	enum rk_code rc;
 	size_t i;
 
@@ -135,7 +135,7 @@ cert_dir_offer_copies(const char *dir, struct slice request,
 enum rk_code
 cert_dir_take_copies(const char *dir, struct slice answer, struct rk_error *err)
 {
-	json_t *root = NULL, *certs = NULL;
+	json_t *root = nullptr, *certs = nullptr;
 	enum rk_code rc = json_read(answer, LISTS_BYTES, &root, err);
 	size_t i;
 

@@ -24,7 +24,7 @@ merge_tokens(const char *dir, const struct authority *a,
 	     const struct bytes *other, struct rk_error *err)
 {
 	char *authority = file_path(dir, TLS_AUTHORITY);
-	struct bytes own = {.data = NULL}, all = {.data = NULL};
+	struct bytes own = {}, all = {};
 	enum rk_code rc = cert_dir_read_list(dir, TLS_TOKENS, &own, err);
 
 	if (rc == RK_ABSENT)
@@ -50,7 +50,7 @@ merge_tokens(const char *dir, const struct authority *a,
 static enum rk_code
 sign_tokens(const char *dir, struct rk_error *err)
 {
-	const struct bytes none = {.data = NULL};
+	const struct bytes none = {};
 	enum rk_code rc = RK_OK;
 	struct rk_error ignored;
 	struct authority a;
@@ -68,7 +68,7 @@ rk_cert_token_keys(const char *dir, const char *name, enum rk_scope scope,
 {
 	char secret[SECRET_BYTES];
 	uint8_t hash[SECRET_HASH];
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	struct who who;
 	enum rk_code rc;
 	int lock;
@@ -79,7 +79,7 @@ rk_cert_token_keys(const char *dir, const char *name, enum rk_scope scope,
 		return error_set(err, RK_FAILED, "no random numbers");
 	snprintf(token, 68, "rk_%s", secret);
 	secret_wipe(secret, sizeof secret);
-	trust_token_hash(token, keys != NULL, hash);
+	trust_token_hash(token, keys != nullptr, hash);
 	lock = lists_lock(dir, true);
 	rc = cert_dir_read_list(dir, TLS_TOKENS, &text, err);
 	if (!rc || rc == RK_ABSENT) {
@@ -87,7 +87,7 @@ rk_cert_token_keys(const char *dir, const char *name, enum rk_scope scope,
 			bytes_append_char(&text, '\n');
 		bytes_append_hex(&text, hash, sizeof hash);
 		bytes_printf(&text, " %s %s%s", who_scope_name(who.scope),
-			     who.name, keys != NULL ? TOKEN_KEYS : "");
+			     who.name, keys != nullptr ? TOKEN_KEYS : "");
 		who_write_keys(&text, &who);
 		bytes_append_char(&text, '\n');
 		rc = cert_dir_write(dir, TLS_TOKENS, &text, err);
@@ -103,7 +103,7 @@ enum rk_code
 rk_cert_token(const char *dir, const char *name, enum rk_scope scope,
 	      char token[68], struct rk_error *err)
 {
-	return rk_cert_token_keys(dir, name, scope, NULL, token, err);
+	return rk_cert_token_keys(dir, name, scope, nullptr, token, err);
 }
 
 /* Write the tokens of `dir` to `kept`, with those of this name revoked; see
@@ -112,7 +112,7 @@ static enum rk_code
 drop_tokens(const char *dir, const char *name, struct bytes *kept,
 	    size_t *count, struct rk_error *err)
 {
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	const char *line, *next, *end, *keys;
 	const size_t len = strlen(name);
 	enum rk_code rc;
@@ -123,7 +123,7 @@ drop_tokens(const char *dir, const char *name, struct bytes *kept,
 		end = line + strcspn(line, "\r\n");
 		keys = memmem(line, (size_t)(end - line), TOKEN_KEYS,
 			      strlen(TOKEN_KEYS));
-		if (keys != NULL)
+		if (keys != nullptr)
 			end = keys;
 		next = line + strcspn(line, "\n");
 		next += *next != '\0';
@@ -179,7 +179,7 @@ read_issued(const char *dir, struct issued *all, struct rk_error *err)
 {
 	enum rk_code rc;
 
-	*all = (struct issued){.certs = NULL};
+	*all = (struct issued){};
 	rc = cert_dir_revocations(dir, &all->revoked, err);
 	if (!rc)
 		rc = cert_dir_each_issued(dir, add_issued, all, err);
@@ -233,8 +233,8 @@ rk_cert_owner(const char *dir,
 	      void (*each)(void *user, const struct rk_cert *cert), void *user,
 	      struct rk_error *err)
 {
-	struct revocations revoked = {.count = 0};
-	struct bytes text = {.data = NULL};
+	struct revocations revoked = {};
+	struct bytes text = {};
 	struct issued_cert own;
 	enum rk_code rc = RK_OK;
 
@@ -288,7 +288,7 @@ static void
 list_token(void *user, const struct who *who)
 {
 	const struct token_listing *l = user;
-	struct rk_cert c = {.revoked = false};
+	struct rk_cert c = {};
 
 	snprintf(c.name, sizeof c.name, "%.64s", who->name);
 	snprintf(c.scope, sizeof c.scope, "%s", who_scope_name(who->scope));
@@ -301,7 +301,7 @@ rk_cert_list_tokens(const char *dir,
 		    void *user, struct rk_error *err)
 {
 	struct token_listing l = {each, user};
-	struct bytes list = {.data = NULL};
+	struct bytes list = {};
 	enum rk_code rc;
 	char *path;
 
@@ -342,7 +342,7 @@ cert_dir_summarize(const char *dir, struct issued_summary *s,
 {
 	struct issued all;
 	const enum rk_code rc = read_issued(dir, &all, err);
-	struct newest_cert *last = NULL;
+	struct newest_cert *last = nullptr;
 	size_t i;
 
 	*s = (struct issued_summary){
@@ -356,7 +356,7 @@ cert_dir_summarize(const char *dir, struct issued_summary *s,
 			s->last_id = f->who.member;
 		if (all.certs[i].is_revoked || f->who.scope == SCOPE_MEMBER)
 			continue;
-		if (last == NULL || strcmp(last->name, f->who.name) != 0)
+		if (last == nullptr || strcmp(last->name, f->who.name) != 0)
 			last = &s->certs[s->count++];
 		snprintf(last->name, sizeof last->name, "%.64s", f->who.name);
 		last->validity = (struct validity){f->from_s, f->until_s};
@@ -370,7 +370,7 @@ uint64_t
 cert_dir_issued_ns(const char *dir)
 {
 	char *issued = file_path(dir, ISSUED);
-	struct stat st = {.st_size = 0};
+	struct stat st = {};
 
 	if (stat(issued, &st) < 0)
 		st.st_ctim.tv_nsec = 1;
@@ -387,7 +387,7 @@ cert_dir_is_revoked(const char *dir, const char *name)
 	struct issued all;
 
 	if (read_issued(dir, &all, &ignored) == RK_OK) {
-		count = revocations_of(&all.revoked, name, NULL);
+		count = revocations_of(&all.revoked, name, nullptr);
 		for (i = 0; i < all.count; i++) {
 			if (strcmp(all.certs[i].facts.who.name, name) != 0)
 				continue;
@@ -405,7 +405,7 @@ static enum rk_code
 write_revoked(const char *dir, const struct authority *a,
 	      const struct revocations *revoked, struct rk_error *err)
 {
-	struct bytes list = {.data = NULL};
+	struct bytes list = {};
 	enum rk_code rc =
 		authority_revoke(&a->cert, &a->key, revoked, &list, err);
 
@@ -453,8 +453,8 @@ enum rk_code
 rk_cert_revoke(const char *dir, const char *name, size_t *count,
 	       struct rk_error *err)
 {
-	struct bytes tokens = {.data = NULL};
-	struct issued all = {.certs = NULL};
+	struct bytes tokens = {};
+	struct issued all = {};
 	size_t token_count = 0;
 	struct rk_error why;
 	struct authority a;
@@ -509,7 +509,7 @@ static enum rk_code
 merge_revoked(const char *dir, const struct authority *a,
 	      const struct bytes *other, struct rk_error *err)
 {
-	struct revocations all = {.count = 0};
+	struct revocations all = {};
 	enum rk_code rc = cert_dir_revocations(dir, &all, err);
 	const size_t before = all.count;
 
@@ -550,7 +550,7 @@ static bool
 needs_merge(const char *dir, const struct authority *a, enum list_kind kind,
 	    const struct bytes *own, const struct bytes *other)
 {
-	struct bytes file = {.data = NULL};
+	struct bytes file = {};
 	struct rk_error ignored;
 	bool needs = !list_covers(kind, own, other) &&
 		     list_is_signed_by(kind, other, &a->cert);
@@ -566,7 +566,7 @@ needs_merge(const char *dir, const struct authority *a, enum list_kind kind,
 enum lists_union
 cert_dir_unite(const char *dir, const struct lists *own, struct lists *other)
 {
-	struct bytes merged = {.data = NULL};
+	struct bytes merged = {};
 	struct rk_error ignored;
 	struct authority a;
 	struct stat st;
@@ -617,22 +617,22 @@ cert_dir_lend(const char *dir, struct trust **trust, struct rk_error *err)
 {
 	struct cert_spec spec = {.who.scope = SCOPE_ADMIN, .valid_ms = 3600000};
 	char random[SECRET_BYTES] = "";
-	struct bytes key = {.data = NULL}, request = {.data = NULL};
-	struct bytes cert = {.data = NULL};
-	struct tls_files files = {.dir = NULL};
+	struct bytes key = {}, request = {};
+	struct bytes cert = {};
+	struct tls_files files = {};
 	struct authority a;
 	enum rk_code rc = cert_dir_read_authority(dir, &a, err);
 
 	/* A name that nobody can have revoked. */
 	(void)secret_make(random);
 	snprintf(spec.who.name, sizeof spec.who.name, "raft-cert.%.8s", random);
-	if (!rc &&
-	    (authority_make_key(&key, err) ||
-	     authority_make_request(&key, &request, err) ||
-	     authority_sign(&a.cert, &a.key, slice_of_bytes(&request), &spec,
-			    &cert, err) ||
-	     trust_files_find(dir, NULL, NULL, NULL, false, &files, err) ||
-	     trust_read_client(&files, &cert, &key, trust, err)))
+	if (!rc && (authority_make_key(&key, err) ||
+		    authority_make_request(&key, &request, err) ||
+		    authority_sign(&a.cert, &a.key, slice_of_bytes(&request),
+				   &spec, &cert, err) ||
+		    trust_files_find(dir, nullptr, nullptr, nullptr, false,
+				     &files, err) ||
+		    trust_read_client(&files, &cert, &key, trust, err)))
 		rc = err->code;
 	trust_files_free(&files);
 	cert_dir_close_authority(&a);

@@ -24,41 +24,41 @@ slice_of_bytes(const struct bytes *b)
 	return (struct slice){b->data, b->len};
 }
 
-RK_CHECKED enum rk_code cert_dir_read(const char *dir, const char *name,
-				      size_t most, struct bytes *out,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code cert_dir_read(const char *dir, const char *name,
+					 size_t most, struct bytes *out,
+					 struct rk_error *err);
 
 /* Read a list of revocations or tokens. RK_ABSENT leaves `err` alone: there may
  * be no list yet. */
-RK_CHECKED enum rk_code cert_dir_read_list(const char *dir, const char *name,
-					   struct bytes *out,
-					   struct rk_error *err);
+[[nodiscard]] enum rk_code cert_dir_read_list(const char *dir, const char *name,
+					      struct bytes *out,
+					      struct rk_error *err);
 
 /* Add the entries of the directory's revocation list, if it has one. */
-RK_CHECKED enum rk_code cert_dir_revocations(const char *dir,
-					     struct revocations *revoked,
-					     struct rk_error *err);
+[[nodiscard]] enum rk_code cert_dir_revocations(const char *dir,
+						struct revocations *revoked,
+						struct rk_error *err);
 
-RK_CHECKED enum rk_code cert_dir_write(const char *dir, const char *name,
-				       const struct bytes *data,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code cert_dir_write(const char *dir, const char *name,
+					  const struct bytes *data,
+					  struct rk_error *err);
 
 /* Call `each` for the copies in ISSUED. RK_ABSENT: there is no such directory.
  */
-RK_CHECKED enum rk_code
+[[nodiscard]] enum rk_code
 cert_dir_each_issued(const char *dir,
 		     void (*each)(void *user, struct slice cert,
 				  const struct cert_info *facts),
 		     void *user, struct rk_error *err);
 
 /* Store a copy, under a name of `prefix` and `serial`. */
-RK_CHECKED enum rk_code
+[[nodiscard]] enum rk_code
 cert_dir_save_issued(const char *dir, const char *prefix, const char *serial,
 		     struct slice cert, struct rk_error *err);
 
-RK_CHECKED enum rk_code cert_dir_read_authority(const char *dir,
-						struct authority *a,
-						struct rk_error *err);
+[[nodiscard]] enum rk_code cert_dir_read_authority(const char *dir,
+						   struct authority *a,
+						   struct rk_error *err);
 
 void cert_dir_close_authority(struct authority *a);
 

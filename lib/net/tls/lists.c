@@ -54,7 +54,7 @@ list_read(const char *path, struct bytes *text, struct rk_error *err)
 {
 	struct rk_error own;
 
-	if (path == NULL ||
+	if (path == nullptr ||
 	    trust_file_read(path, LISTS_BYTES, text, &own) == RK_OK ||
 	    own.code == RK_ABSENT)
 		return RK_OK;
@@ -99,7 +99,7 @@ lists_encode(struct bytes *out, const struct lists *l)
 enum rk_code
 lists_decode(struct slice json, struct lists *l, struct rk_error *err)
 {
-	json_t *root = NULL;
+	json_t *root = nullptr;
 	enum rk_code rc = json_read_few(json, LISTS_BYTES, 64, &root, err);
 	enum list_kind kind;
 	struct slice text;
@@ -166,8 +166,8 @@ has(const struct facts *f, char what, const char *hex)
 	char fact[FACT_BYTES];
 
 	snprintf(fact, sizeof fact, "%c%.64s", what, hex);
-	return f->count > 0 &&
-	       bsearch(fact, f->all, f->count, sizeof *f->all, compare) != NULL;
+	return f->count > 0 && bsearch(fact, f->all, f->count, sizeof *f->all,
+				       compare) != nullptr;
 }
 
 /* Take the line at `*at`, with its newline. */
@@ -180,7 +180,7 @@ next_line(const struct bytes *text, size_t *at, struct slice *line)
 		return false;
 	*line = (struct slice){text->data + *at, text->len - *at};
 	end = memchr(line->data, '\n', line->len);
-	if (end != NULL)
+	if (end != nullptr)
 		line->len = (size_t)(end - line->data) + 1;
 	*at += line->len;
 	return true;
@@ -193,7 +193,7 @@ begins_with(struct slice line, const char *prefix)
 	       memcmp(line.data, prefix, strlen(prefix)) == 0;
 }
 
-/* The hash that follows `prefix` in the line; NULL: there is none. */
+/* The hash that follows `prefix` in the line; null: there is none. */
 static const char *
 hash_after(struct slice line, const char *prefix)
 {
@@ -201,10 +201,10 @@ hash_after(struct slice line, const char *prefix)
 	size_t i;
 
 	if (!begins_with(line, prefix) || line.len < from + HASH_DIGITS)
-		return NULL;
+		return nullptr;
 	for (i = from; i < from + HASH_DIGITS; i++) {
-		if (memchr("0123456789abcdef", line.data[i], 16) == NULL)
-			return NULL;
+		if (memchr("0123456789abcdef", line.data[i], 16) == nullptr)
+			return nullptr;
 	}
 	return (const char *)line.data + from;
 }
@@ -219,7 +219,7 @@ add_hashes(struct facts *f, char what, const struct bytes *text,
 	size_t at = 0;
 
 	while (next_line(text, &at, &line)) {
-		if ((hash = hash_after(line, prefix)) != NULL)
+		if ((hash = hash_after(line, prefix)) != nullptr)
 			add(f, what, hash);
 	}
 	settle(f);
@@ -228,7 +228,7 @@ add_hashes(struct facts *f, char what, const struct bytes *text,
 static void
 add_token_facts(struct facts *f, const struct bytes *text)
 {
-	struct facts listed = {.all = NULL};
+	struct facts listed = {};
 	char hash[FACT_BYTES];
 	size_t i;
 
@@ -246,8 +246,8 @@ add_token_facts(struct facts *f, const struct bytes *text)
 static struct facts
 facts_of(enum list_kind kind, const struct bytes *text)
 {
-	struct facts f = {.all = NULL};
-	struct revocations revoked = {.count = 0};
+	struct facts f = {};
+	struct revocations revoked = {};
 
 	if (kind == LIST_TOKENS)
 		add_token_facts(&f, text);
@@ -299,7 +299,7 @@ lists_cover(const struct lists *l, const struct lists *other)
 void
 lists_digest(const struct lists *l, char digest[LISTS_DIGEST])
 {
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	uint8_t hash[SECRET_HASH];
 	enum list_kind kind;
 	struct facts f;
@@ -330,23 +330,23 @@ void
 lists_merge_tokens(struct bytes *out, const struct bytes *own,
 		   const struct bytes *other, bool is_trusted)
 {
-	struct facts theirs = facts_of(LIST_TOKENS, other), all = {.all = NULL};
+	struct facts theirs = facts_of(LIST_TOKENS, other), all = {};
 	struct slice line;
 	const char *hash;
 	size_t at = 0, i;
 
 	while (next_line(own, &at, &line)) {
 		hash = hash_after(line, "");
-		if (hash != NULL ? !has(&theirs, FACT_REVOKED, hash)
-				 : !begins_with(line, LIST_ISSUED) &&
-					   !begins_with(line, SIGNED))
+		if (hash != nullptr ? !has(&theirs, FACT_REVOKED, hash)
+				    : !begins_with(line, LIST_ISSUED) &&
+					      !begins_with(line, SIGNED))
 			append_line(out, line);
 	}
 	add_hashes(&all, FACT_ISSUED, own, "");
 	add_hashes(&all, FACT_ISSUED, own, LIST_ISSUED);
 	for (at = 0; is_trusted && next_line(other, &at, &line);) {
 		hash = hash_after(line, "");
-		if (hash != NULL && !has(&all, FACT_ISSUED, hash))
+		if (hash != nullptr && !has(&all, FACT_ISSUED, hash))
 			append_line(out, line);
 	}
 	add_hashes(&all, FACT_ISSUED, other, LIST_ISSUED);
@@ -362,9 +362,9 @@ enum rk_code
 lists_sign_tokens(struct bytes *text, const struct bytes *key,
 		  struct rk_error *err)
 {
-	gnutls_datum_t pem = datum_of(key), data, signature = {.data = NULL};
-	struct bytes whole = {.data = NULL};
-	gnutls_privkey_t k = NULL;
+	gnutls_datum_t pem = datum_of(key), data, signature = {};
+	struct bytes whole = {};
+	gnutls_privkey_t k = nullptr;
 	int rc = gnutls_privkey_init(&k);
 
 	bytes_append_text(&whole, SIGNED_AS);
@@ -372,7 +372,7 @@ lists_sign_tokens(struct bytes *text, const struct bytes *key,
 	data = datum_of(&whole);
 	if (rc >= 0)
 		rc = gnutls_privkey_import_x509_raw(
-			k, &pem, GNUTLS_X509_FMT_PEM, NULL, 0);
+			k, &pem, GNUTLS_X509_FMT_PEM, nullptr, 0);
 	if (rc >= 0)
 		rc = gnutls_privkey_sign_data(k, GNUTLS_DIG_SHA256, 0, &data,
 					      &signature);
@@ -392,10 +392,10 @@ lists_sign_tokens(struct bytes *text, const struct bytes *key,
 static bool
 signs_tokens(gnutls_x509_crt_t authority, const struct bytes *text)
 {
-	struct bytes whole = {.data = NULL}, signature = {.data = NULL};
-	struct slice last = {.len = 0};
+	struct bytes whole = {}, signature = {};
+	struct slice last = {};
 	gnutls_datum_t data, proof;
-	gnutls_pubkey_t key = NULL;
+	gnutls_pubkey_t key = nullptr;
 	size_t at = 0;
 	bool ok;
 
@@ -414,10 +414,10 @@ signs_tokens(gnutls_x509_crt_t authority, const struct bytes *text)
 	     gnutls_pubkey_import_x509(key, authority, 0) >= 0 &&
 	     gnutls_pubkey_verify_data2(
 		     key,
-		     gnutls_pk_to_sign(
-			     (gnutls_pk_algorithm_t)
-				     gnutls_pubkey_get_pk_algorithm(key, NULL),
-			     GNUTLS_DIG_SHA256),
+		     gnutls_pk_to_sign((gnutls_pk_algorithm_t)
+					       gnutls_pubkey_get_pk_algorithm(
+						       key, nullptr),
+				       GNUTLS_DIG_SHA256),
 		     0, &data, &proof) >= 0;
 	gnutls_pubkey_deinit(key);
 	bytes_close(&whole);
@@ -434,9 +434,9 @@ signs_tokens(gnutls_x509_crt_t authority, const struct bytes *text)
 static bool
 signs_revoked(gnutls_x509_crt_t authority, const struct bytes *text)
 {
-	gnutls_datum_t data = datum_of(text), pem = {.data = NULL};
+	gnutls_datum_t data = datum_of(text), pem = {};
 	unsigned status = GNUTLS_CERT_INVALID;
-	gnutls_x509_crl_t crl = NULL;
+	gnutls_x509_crl_t crl = nullptr;
 	bool ok =
 		gnutls_x509_crl_init(&crl) >= 0 &&
 		gnutls_x509_crl_import(crl, &data, GNUTLS_X509_FMT_PEM) >= 0 &&
@@ -455,7 +455,7 @@ bool
 list_is_signed_by(enum list_kind kind, const struct bytes *text,
 		  const struct bytes *authority)
 {
-	gnutls_x509_crt_t crt = NULL;
+	gnutls_x509_crt_t crt = nullptr;
 	const bool ok = text->len > 0 &&
 			authority_cert_import(
 				(struct slice){authority->data, authority->len},
@@ -476,9 +476,10 @@ list_has_signer(const struct bytes *bundle, const struct bytes *list)
 	while (rest.len > 0 && !list_is_signed_by(LIST_REVOKED, list, &rest)) {
 		rest.data = memmem(rest.data + 1, rest.len - 1, begin,
 				   strlen(begin));
-		rest.len = rest.data != NULL ? (size_t)(bundle->data +
-							bundle->len - rest.data)
-					     : 0;
+		rest.len = rest.data != nullptr
+				   ? (size_t)(bundle->data + bundle->len -
+					      rest.data)
+				   : 0;
 	}
 	return rest.len > 0;
 }
@@ -487,7 +488,7 @@ bool
 list_is_signed(enum list_kind kind, const struct bytes *text,
 	       const char *authority)
 {
-	struct bytes pem = {.data = NULL};
+	struct bytes pem = {};
 	struct rk_error ignored;
 	struct stat st;
 	/* A pipe was read before, and would block. */
@@ -575,7 +576,7 @@ list_keep(const char *dir, enum list_kind kind, const struct bytes *text,
 	  struct rk_error *err)
 {
 	const int fd = lists_lock(dir, false);
-	struct bytes old = {.data = NULL};
+	struct bytes old = {};
 	enum rk_code rc;
 	char *path;
 

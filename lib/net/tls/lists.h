@@ -34,17 +34,17 @@ bool lists_are_empty(const struct lists *l);
 /* The name of a list's file. */
 const char *list_file(enum list_kind kind);
 
-/* Append a file to `text`; `path` may be NULL, or not exist. */
-RK_CHECKED enum rk_code list_read(const char *path, struct bytes *text,
-				  struct rk_error *err);
-RK_CHECKED enum rk_code lists_read(const char *dir, struct lists *l,
-				   struct rk_error *err);
+/* Append a file to `text`; `path` may be null, or not exist. */
+[[nodiscard]] enum rk_code list_read(const char *path, struct bytes *text,
+				     struct rk_error *err);
+[[nodiscard]] enum rk_code lists_read(const char *dir, struct lists *l,
+				      struct rk_error *err);
 
 /* Write and read the lists as a JSON object. The caller closes `*l`, also after
  * a failure. */
 void lists_encode(struct bytes *out, const struct lists *l);
-RK_CHECKED enum rk_code lists_decode(struct slice json, struct lists *l,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code lists_decode(struct slice json, struct lists *l,
+					struct rk_error *err);
 
 /* The number of facts in a list. */
 size_t list_size(enum list_kind kind, const struct bytes *text);
@@ -76,9 +76,9 @@ void lists_unlock(int fd); /* -1 is fine. */
 /* Replace the list in `dir` durably, unless that has all these facts already.
  * It fails if the old one has others, is a symbolic link or is locked, or if
  * `dir` belongs to another user, who could not read the new file. */
-RK_CHECKED enum rk_code list_keep(const char *dir, enum list_kind kind,
-				  const struct bytes *text,
-				  struct rk_error *err);
+[[nodiscard]] enum rk_code list_keep(const char *dir, enum list_kind kind,
+				     const struct bytes *text,
+				     struct rk_error *err);
 
 /* Write the tokens of both lists, without those that one of them has revoked,
  * and with all facts, but no signature. New tokens of `other` count as revoked
@@ -87,8 +87,8 @@ void lists_merge_tokens(struct bytes *out, const struct bytes *own,
 			const struct bytes *other, bool is_trusted);
 
 /* Append the signature, made with the authority's `key`. */
-RK_CHECKED enum rk_code lists_sign_tokens(struct bytes *text,
-					  const struct bytes *key,
-					  struct rk_error *err);
+[[nodiscard]] enum rk_code lists_sign_tokens(struct bytes *text,
+					     const struct bytes *key,
+					     struct rk_error *err);
 
 #endif /* NET_TLS_LISTS_H */

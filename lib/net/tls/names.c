@@ -18,8 +18,8 @@ read_host(gnutls_x509_crt_t crt, unsigned i, char host[HOST_BYTES])
 {
 	char raw[HOST_BYTES] = "";
 	size_t size = sizeof raw - 1;
-	const int kind =
-		gnutls_x509_crt_get_subject_alt_name(crt, i, raw, &size, NULL);
+	const int kind = gnutls_x509_crt_get_subject_alt_name(crt, i, raw,
+							      &size, nullptr);
 
 	host[0] = '\0';
 	if (kind == GNUTLS_SAN_IPADDRESS && (size == 4 || size == 16))
@@ -57,7 +57,7 @@ names_write(gnutls_x509_crt_t crt, char names[NAMES_BYTES])
 bool
 names_cover(const struct trust *t, const char *host, char names[NAMES_BYTES])
 {
-	gnutls_x509_crt_t crt = NULL;
+	gnutls_x509_crt_t crt = nullptr;
 	bool covers = true; /* The trust would not have loaded. */
 
 	if (authority_cert_import((struct slice){t->cert.data, t->cert.len},

@@ -54,7 +54,7 @@ blank_length(const char *p)
 static void
 find_words(struct slice text, struct bytes *words)
 {
-	struct bytes utf8 = {.data = NULL};
+	struct bytes utf8 = {};
 	char gap = '\n';
 	const char *p;
 
@@ -84,14 +84,14 @@ find_words(struct slice text, struct bytes *words)
 }
 
 /* The next three read at `p`, across gaps. They return the end of what they
- * have read; or NULL if it is not there, or `p` is NULL. */
+ * have read; or null if it is not there, or `p` is null. */
 
 static const char *
 skip_text(const char *p, const char *text)
 {
-	for (; p != NULL && *text != '\0'; text++) {
+	for (; p != nullptr && *text != '\0'; text++) {
 		p += strspn(p, GAPS);
-		p = *p == *text ? p + 1 : NULL;
+		p = *p == *text ? p + 1 : nullptr;
 	}
 	return p;
 }
@@ -99,10 +99,11 @@ skip_text(const char *p, const char *text)
 static const char *
 take_digits(const char *p, const char *digits, size_t count, char *out)
 {
-	for (; p != NULL && count > 0; count--) {
+	for (; p != nullptr && count > 0; count--) {
 		p += strspn(p, GAPS);
 		*out++ = *p;
-		p = *p != '\0' && strchr(digits, *p) != NULL ? p + 1 : NULL;
+		p = *p != '\0' && strchr(digits, *p) != nullptr ? p + 1
+								: nullptr;
 	}
 	*out = '\0';
 	return p;
@@ -112,7 +113,7 @@ static const char *
 take_secret(const char *p, char secret[SECRET_BYTES])
 {
 	p = take_digits(p, HEX, SECRET_BYTES - 1, secret);
-	return p != NULL && strspn(p, ALNUM) == 0 ? p : NULL;
+	return p != nullptr && strspn(p, ALNUM) == 0 ? p : nullptr;
 }
 
 /* ---- tokens ---- */
@@ -125,9 +126,9 @@ find_token(const char *words, char token[RK_TOKEN])
 	const char *p;
 
 	memcpy(token, TOKEN_PREFIX, len);
-	for (p = words; (p = strstr(p, TOKEN_PREFIX)) != NULL; p++) {
-		if ((p == words || strchr(ALNUM, p[-1]) == NULL) &&
-		    take_secret(p + len, token + len) != NULL)
+	for (p = words; (p = strstr(p, TOKEN_PREFIX)) != nullptr; p++) {
+		if ((p == words || strchr(ALNUM, p[-1]) == nullptr) &&
+		    take_secret(p + len, token + len) != nullptr)
 			return true;
 	}
 	return false;
@@ -143,7 +144,7 @@ find_other_token(const char *words, char token[RK_TOKEN])
 
 	if (len == strspn(words, SIGNS) || len >= RK_TOKEN ||
 	    len != strcspn(words, "\n") ||
-	    (digits != NULL && digits + strspn(digits, HEX) >= words + len))
+	    (digits != nullptr && digits + strspn(digits, HEX) >= words + len))
 		return false;
 	snprintf(token, RK_TOKEN, "%.*s", (int)len, words);
 	return true;
@@ -152,7 +153,7 @@ find_other_token(const char *words, char token[RK_TOKEN])
 enum rk_code
 rk_token_read(const char *path, char token[RK_TOKEN], struct rk_error *err)
 {
-	struct bytes text = {.data = NULL}, words = {.data = NULL};
+	struct bytes text = {}, words = {};
 	enum rk_code rc = trust_file_read(path, TEXT_BYTES, &text, err);
 
 	if (rc && find_token(path, token))
@@ -180,7 +181,7 @@ static void
 append_without_gaps(struct bytes *out, const char *from, const char *to)
 {
 	for (; from < to; from++) {
-		if (strchr(GAPS, *from) == NULL)
+		if (strchr(GAPS, *from) == nullptr)
 			bytes_append_char(out, *from);
 	}
 }
@@ -195,14 +196,14 @@ append_inviter(struct bytes *out, const char *words, const char *end)
 	rk_id id;
 
 	for (p = words; p < end; p++) {
-		if (*p == 'h' && (skip_text(p, "http://") != NULL ||
-				  skip_text(p, "https://") != NULL))
+		if (*p == 'h' && (skip_text(p, "http://") != nullptr ||
+				  skip_text(p, "https://") != nullptr))
 			url = p;
 	}
 	gap = memrchr(url, ' ', (size_t)(end - url));
-	if (gap == NULL)
+	if (gap == nullptr)
 		gap = memrchr(url, '\n', (size_t)(end - url));
-	if (gap == NULL || gap - url >= LIMIT_URL_BYTES)
+	if (gap == nullptr || gap - url >= LIMIT_URL_BYTES)
 		return false;
 	append_without_gaps(out, url, gap);
 	bytes_append_char(out, ' ');
@@ -216,7 +217,7 @@ enum rk_code
 pasted_invitation(struct slice text, char invitation[RK_INVITATION],
 		  struct rk_error *err)
 {
-	struct bytes words = {.data = NULL}, inviter = {.data = NULL};
+	struct bytes words = {}, inviter = {};
 	char pin[PIN_DIGITS + 1], secret[SECRET_BYTES];
 	const char *p, *rest;
 	bool is_found = false;
@@ -224,13 +225,14 @@ pasted_invitation(struct slice text, char invitation[RK_INVITATION],
 
 	find_words(text, &words);
 	/* raft-setup prints commas in place of the blanks. */
-	for (comma = (char *)words.data; (comma = strchr(comma, ',')) != NULL;)
+	for (comma = (char *)words.data;
+	     (comma = strchr(comma, ',')) != nullptr;)
 		*comma = ' ';
 	for (p = (char *)words.data; *p != '\0' && !is_found; p++) {
 		rest = take_digits(skip_text(p, PIN_PREFIX), BASE64, PIN_DIGITS,
 				   pin);
 		inviter.len = 0;
-		is_found = take_secret(rest, secret) != NULL &&
+		is_found = take_secret(rest, secret) != nullptr &&
 			   append_inviter(&inviter, (char *)words.data, p);
 	}
 	if (is_found)
@@ -250,7 +252,7 @@ pasted_invitation(struct slice text, char invitation[RK_INVITATION],
 enum rk_code
 rk_invitation_read(int fd, char invitation[RK_INVITATION], struct rk_error *err)
 {
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	enum rk_code rc = RK_USAGE;
 	struct rk_error why;
 	ssize_t n;

@@ -12,8 +12,8 @@
 
 /* Find an invitation, and write it as rk_client_invite() does. RK_USAGE if
  * there is no complete one. */
-RK_CHECKED enum rk_code pasted_invitation(struct slice text,
-					  char invitation[RK_INVITATION],
-					  struct rk_error *err);
+[[nodiscard]] enum rk_code pasted_invitation(struct slice text,
+					     char invitation[RK_INVITATION],
+					     struct rk_error *err);
 
 #endif /* NET_TLS_PASTED_H */

@@ -34,7 +34,7 @@ read_valid(const struct trust *t, struct slice cert, struct cert_info *facts,
 	   struct rk_error *err)
 {
 	char why[TLS_WHY_BYTES] = "the certificate cannot be read";
-	gnutls_x509_crt_t crt = NULL;
+	gnutls_x509_crt_t crt = nullptr;
 	struct who who;
 	const bool is_valid =
 		authority_cert_read(cert, facts) &&
@@ -113,7 +113,7 @@ renewal_is_due(const struct trust *t, uint64_t *wait_ms)
 	int64_t left_ms, early_ms;
 
 	*wait_ms = LOOK_MS;
-	if (t->credentials == NULL || t->cert.len == 0 ||
+	if (t->credentials == nullptr || t->cert.len == 0 ||
 	    !authority_cert_read(slice_of_bytes(&t->cert), &own) ||
 	    own.who.scope == SCOPE_MEMBER || !own.is_renewable)
 		return false;
@@ -135,13 +135,14 @@ renewal_is_due(const struct trust *t, uint64_t *wait_ms)
 static char *
 own_path(const struct trust *t)
 {
-	char *usual =
-		t->files.dir != NULL ? file_path(t->files.dir, TLS_CERT) : NULL;
-	const bool is_usual = usual != NULL && t->files.cert != NULL &&
+	char *usual = t->files.dir != nullptr
+			      ? file_path(t->files.dir, TLS_CERT)
+			      : nullptr;
+	const bool is_usual = usual != nullptr && t->files.cert != nullptr &&
 			      strcmp(usual, t->files.cert) == 0;
 
 	mem_free(usual);
-	return is_usual ? trust_locate(t, t->files.cert) : NULL;
+	return is_usual ? trust_locate(t, t->files.cert) : nullptr;
 }
 
 bool
@@ -154,12 +155,12 @@ renewal_begin(const struct trust *t, uint64_t wait_ms, struct bytes *old,
 	struct stat st;
 
 	/* A successor that cannot be stored would only end the warnings. */
-	if (path != NULL && own_file_stat(path, &st) &&
+	if (path != nullptr && own_file_stat(path, &st) &&
 	    faccessat(AT_FDCWD, dir, W_OK, AT_EACCESS) == 0) {
 		const int64_t age_s = now_s() - st.st_mtime;
 
 		may_ask = (age_s < 0 || (uint64_t)age_s >= wait_ms / 1000) &&
-			  utimensat(AT_FDCWD, path, NULL,
+			  utimensat(AT_FDCWD, path, nullptr,
 				    AT_SYMLINK_NOFOLLOW) == 0 &&
 			  authority_make_request(&t->key, request, &ignored) ==
 				  RK_OK;
@@ -176,7 +177,7 @@ renewal_begin(const struct trust *t, uint64_t wait_ms, struct bytes *old,
 static bool
 is_in_file(const struct trust *t, const char *path)
 {
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	struct rk_error ignored;
 	const bool is_in =
 		trust_file_read(path, PEM_BYTES, &text, &ignored) == RK_OK &&
@@ -190,12 +191,12 @@ is_in_file(const struct trust *t, const char *path)
 bool
 renewal_store(const struct trust *t, struct slice cert)
 {
-	struct bytes request = {.data = NULL};
+	struct bytes request = {};
 	char *path = own_path(t);
 	struct cert_info own, next;
 	struct rk_error ignored;
 	const bool is_stored =
-		path != NULL &&
+		path != nullptr &&
 		authority_cert_read(slice_of_bytes(&t->cert), &own) &&
 		read_valid(t, cert, &next, &ignored) == RK_OK &&
 		next.until_s > own.until_s &&

@@ -16,18 +16,18 @@
 
 /* Whether `old` may be renewed now; `facts` are its fields. RK_DENIED or
  * RK_USAGE if not. */
-RK_CHECKED enum rk_code renewal_check(const struct trust *t, struct slice old,
-				      struct slice request,
-				      struct cert_info *facts,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code renewal_check(const struct trust *t,
+					 struct slice old, struct slice request,
+					 struct cert_info *facts,
+					 struct rk_error *err);
 
 /* After renewal_check(): append the successor of `old`, which is signed with
  * the authority of `dir` unless that was done before. RK_ABSENT if `dir` has no
  * key of an authority. Any thread may call this. */
-RK_CHECKED enum rk_code renewal_sign(const char *dir, const struct trust *t,
-				     struct slice old, struct slice request,
-				     struct bytes *cert, bool *is_new,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code renewal_sign(const char *dir, const struct trust *t,
+					struct slice old, struct slice request,
+					struct bytes *cert, bool *is_new,
+					struct rk_error *err);
 
 /* ---- clients, with a trust from trust_prepare() ---- */
 

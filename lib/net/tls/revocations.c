@@ -34,7 +34,7 @@ void
 revocations_close(struct revocations *r)
 {
 	mem_free(r->serials);
-	*r = (struct revocations){.count = 0};
+	*r = (struct revocations){};
 }
 
 /* The position of the first entry that is not less than `text`. */
@@ -79,9 +79,9 @@ bool
 revocations_read(struct revocations *r, const struct bytes *list)
 {
 	const gnutls_datum_t pem = {list->data, (unsigned)list->len};
-	gnutls_x509_crl_iter_t iterator = NULL;
+	gnutls_x509_crl_iter_t iterator = nullptr;
 	uint8_t serial[SERIAL_TEXT / 2];
-	gnutls_x509_crl_t crl = NULL;
+	gnutls_x509_crl_t crl = nullptr;
 	char text[SERIAL_TEXT];
 	int left = -1;
 	size_t size;
@@ -92,7 +92,7 @@ revocations_read(struct revocations *r, const struct bytes *list)
 	for (; left > 0; left--) {
 		size = sizeof serial;
 		if (gnutls_x509_crl_iter_crt_serial(crl, &iterator, serial,
-						    &size, NULL) < 0)
+						    &size, nullptr) < 0)
 			break;
 		write_hex(text, serial, size);
 		revocations_add(r, text);
@@ -117,7 +117,7 @@ write_name(char text[SERIAL_TEXT], const char *name)
 }
 
 /* Advance `*at` past the next revocation of a name that begins with `prefix`.
- * Returns its mark; NULL if there is none. */
+ * Returns its mark; null if there is none. */
 static const char *
 next_mark(const struct revocations *r, const char *prefix, size_t *at)
 {
@@ -130,7 +130,7 @@ next_mark(const struct revocations *r, const char *prefix, size_t *at)
 		if (strlen(serial) == ENTRY_DIGITS)
 			return serial + NAME_DIGITS;
 	}
-	return NULL;
+	return nullptr;
 }
 
 bool
@@ -157,8 +157,8 @@ revocations_of(const struct revocations *r, const char *name,
 
 	write_name(prefix, name);
 	at = position(r, prefix);
-	for (; (mark = next_mark(r, prefix, &at)) != NULL; count++) {
-		if (marks != NULL)
+	for (; (mark = next_mark(r, prefix, &at)) != nullptr; count++) {
+		if (marks != nullptr)
 			bytes_append_text(marks, mark);
 	}
 	return count;
@@ -181,7 +181,7 @@ revocations_serial_of(gnutls_x509_crt_t crt, char text[SERIAL_TEXT])
 int
 revocations_write_marks(gnutls_x509_crt_t crt, const struct bytes *marks)
 {
-	struct bytes uri = {.data = NULL};
+	struct bytes uri = {};
 	int rc;
 
 	if (marks->len == 0)
@@ -199,7 +199,7 @@ void
 revocations_read_marks(gnutls_x509_crt_t crt, struct bytes *marks)
 {
 	const size_t len = strlen(MARKS_URI);
-	struct bytes uri = {.data = NULL};
+	struct bytes uri = {};
 	size_t size = 0;
 	unsigned i = 0;
 	int kind;
@@ -208,7 +208,7 @@ revocations_read_marks(gnutls_x509_crt_t crt, struct bytes *marks)
 		bytes_reserve(&uri, size + 1);
 		size = uri.cap;
 		kind = gnutls_x509_crt_get_subject_alt_name(crt, i, uri.data,
-							    &size, NULL);
+							    &size, nullptr);
 		if (kind == GNUTLS_SAN_URI && size > len &&
 		    memcmp(uri.data, MARKS_URI, len) == 0)
 			bytes_append(marks, uri.data + len, size - len);
@@ -235,7 +235,7 @@ has_mark(const struct bytes *marks, const char *mark)
 bool
 revocations_have_cert(gnutls_x509_crt_t crt, const struct revocations *r)
 {
-	struct bytes marks = {.data = NULL};
+	struct bytes marks = {};
 	char text[SERIAL_TEXT];
 	const char *mark;
 	struct who who;
@@ -252,15 +252,15 @@ revocations_have_cert(gnutls_x509_crt_t crt, const struct revocations *r)
 	at = position(r, text);
 	do
 		mark = next_mark(r, text, &at);
-	while (mark != NULL && has_mark(&marks, mark));
+	while (mark != nullptr && has_mark(&marks, mark));
 	bytes_close(&marks);
-	return mark != NULL;
+	return mark != nullptr;
 }
 
 bool
 revocations_refuse(const struct revocations *r, struct slice cert)
 {
-	gnutls_x509_crt_t crt = NULL;
+	gnutls_x509_crt_t crt = nullptr;
 	const bool is_refused =
 		authority_cert_import(cert, GNUTLS_X509_FMT_PEM, &crt) < 0 ||
 		revocations_have_cert(crt, r);

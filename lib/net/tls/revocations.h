@@ -37,7 +37,7 @@ void revocations_add(struct revocations *r, const char *serial);
 bool revocations_add_name(struct revocations *r, const char *name);
 
 /* The number of revocations of `name`. Their marks are appended to `marks`,
- * unless that is NULL. */
+ * unless that is null. */
 size_t revocations_of(const struct revocations *r, const char *name,
 		      struct bytes *marks);
 

@@ -3,7 +3,6 @@
 #ifndef NET_TLS_SECRET_H
 #define NET_TLS_SECRET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -49,8 +49,8 @@ signature_make(const struct trust *t, struct slice data,
 	       struct bytes *signature, struct rk_error *err)
 {
 	const gnutls_datum_t text = datum(data);
-	gnutls_x509_privkey_t own = NULL;
-	gnutls_privkey_t key = NULL;
+	gnutls_x509_privkey_t own = nullptr;
+	gnutls_privkey_t key = nullptr;
 	gnutls_datum_t made;
 	int rc = gnutls_certificate_get_x509_key(t->credentials, 0, &own);
 
@@ -64,7 +64,7 @@ signature_make(const struct trust *t, struct slice data,
 		rc = gnutls_privkey_sign_data2(
 			key,
 			algorithm_for(
-				gnutls_privkey_get_pk_algorithm(key, NULL)),
+				gnutls_privkey_get_pk_algorithm(key, nullptr)),
 			0, &text, &made);
 	gnutls_privkey_deinit(key);
 	gnutls_x509_privkey_deinit(own);
@@ -89,7 +89,8 @@ has_signed(gnutls_x509_crt_t crt, const struct signed_data *s)
 	ok = gnutls_pubkey_import_x509(key, crt, 0) >= 0 &&
 	     gnutls_pubkey_verify_data2(
 		     key,
-		     algorithm_for(gnutls_pubkey_get_pk_algorithm(key, NULL)),
+		     algorithm_for(
+			     gnutls_pubkey_get_pk_algorithm(key, nullptr)),
 		     0, &data, &signature) >= 0;
 	gnutls_pubkey_deinit(key);
 	return ok;
@@ -108,9 +109,9 @@ has_issued(struct slice authority, gnutls_x509_crt_t *crts, unsigned count)
 	if (gnutls_x509_trust_list_init(&list, 0) < 0)
 		return false;
 	ok = gnutls_x509_trust_list_add_trust_mem(
-		     list, &text, NULL, GNUTLS_X509_FMT_PEM, 0, 0) > 0 &&
+		     list, &text, nullptr, GNUTLS_X509_FMT_PEM, 0, 0) > 0 &&
 	     gnutls_x509_trust_list_verify_crt(list, crts, count, flags,
-					       &status, NULL) >= 0 &&
+					       &status, nullptr) >= 0 &&
 	     status == 0;
 	gnutls_x509_trust_list_deinit(list, 1);
 	return ok;

@@ -6,14 +6,15 @@
 #include "net/tls/trust.h"
 
 /* Append this member's certificate and its intermediate ones, as PEM. */
-RK_CHECKED enum rk_code signature_certificate(const struct trust *t,
-					      struct bytes *pem,
-					      struct rk_error *err);
+[[nodiscard]] enum rk_code signature_certificate(const struct trust *t,
+						 struct bytes *pem,
+						 struct rk_error *err);
 
 /* Append the signature of `data` by the key of this member's certificate. */
-RK_CHECKED enum rk_code signature_make(const struct trust *t, struct slice data,
-				       struct bytes *signature,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code signature_make(const struct trust *t,
+					  struct slice data,
+					  struct bytes *signature,
+					  struct rk_error *err);
 
 struct signed_data {
 	struct slice data;
@@ -25,8 +26,9 @@ struct signed_data {
  * certificate names a member, which is then `*signer`. `authority` has PEM
  * certificates, or is empty; RK_DENIED if none of them has issued the
  * certificate. Signatures outlive certificates, so expiry does not count. */
-RK_CHECKED enum rk_code signature_verify(const struct signed_data *s,
-					 struct slice authority, rk_id *signer,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code signature_verify(const struct signed_data *s,
+					    struct slice authority,
+					    rk_id *signer,
+					    struct rk_error *err);
 
 #endif /* NET_TLS_SIGNATURE_H */

@@ -23,9 +23,9 @@ struct tls_session {
 	gnutls_session_t gnutls;
 	struct trust *trust;
 	bool is_open; /* The handshake is complete. */
-	char *host;   /* The server that a client expects; NULL in a server. */
+	char *host;   /* The server that a client expects; null in a server. */
 	bool is_verified;  /* The client has accepted the server. */
-	const char *fault; /* Why the client has refused it; or NULL. */
+	const char *fault; /* Why the client has refused it; or null. */
 	char fault_text[TLS_WHY_BYTES];
 	enum cause cause; /* Of `fault`. */
 	/* The caller's, during a call. */
@@ -69,7 +69,7 @@ session_new(struct trust *trust, unsigned flags)
 	    gnutls_credentials_set(s->gnutls, GNUTLS_CRD_CERTIFICATE,
 				   trust->credentials) < 0) {
 		tls_session_free(s);
-		return NULL;
+		return nullptr;
 	}
 	gnutls_transport_set_ptr(s->gnutls, s);
 	gnutls_transport_set_pull_function(s->gnutls, pull);
@@ -82,8 +82,8 @@ tls_session_new(struct trust *trust)
 {
 	struct tls_session *s = session_new(trust, GNUTLS_SERVER);
 
-	if (s == NULL)
-		return NULL;
+	if (s == nullptr)
+		return nullptr;
 	gnutls_certificate_server_set_request(s->gnutls, GNUTLS_CERT_REQUEST);
 	/* Do not name our authority: the client would withhold a certificate of
 	 * another one, and never learn what is wrong with it. */
@@ -100,7 +100,7 @@ verify_server(gnutls_session_t gnutls)
 
 	s->fault = trust_server_fault(s->trust, gnutls, s->host, s->fault_text,
 				      &s->cause);
-	s->is_verified = s->fault == NULL;
+	s->is_verified = s->fault == nullptr;
 	return s->is_verified ? 0 : GNUTLS_E_CERTIFICATE_ERROR;
 }
 
@@ -113,15 +113,15 @@ tls_session_new_client(struct trust *trust, const char *host)
 			       GNUTLS_NO_TICKETS | GNUTLS_FORCE_CLIENT_CERT);
 	struct in_addr ignored;
 
-	if (s == NULL)
-		return NULL;
+	if (s == nullptr)
+		return nullptr;
 	s->host = mem_strdup(host);
 	gnutls_session_set_verify_function(s->gnutls, verify_server);
 	/* The caller has the deadline. */
 	gnutls_handshake_set_timeout(s->gnutls, 0);
 	/* A gateway may choose its certificate by the name, which must not be
 	 * an address (RFC 6066, section 3). */
-	if (strchr(host, ':') == NULL &&
+	if (strchr(host, ':') == nullptr &&
 	    inet_pton(AF_INET, host, &ignored) != 1)
 		gnutls_server_name_set(s->gnutls, GNUTLS_NAME_DNS, host,
 				       strlen(host));
@@ -137,15 +137,15 @@ tls_session_server_fault(const struct tls_session *s)
 enum cause
 tls_session_cause(const struct tls_session *s)
 {
-	return s->fault != NULL ? s->cause : CAUSE_NO_TLS;
+	return s->fault != nullptr ? s->cause : CAUSE_NO_TLS;
 }
 
 void
 tls_session_free(struct tls_session *s)
 {
-	if (s == NULL)
+	if (s == nullptr)
 		return;
-	if (s->gnutls != NULL)
+	if (s->gnutls != nullptr)
 		gnutls_deinit(s->gnutls);
 	trust_unref(s->trust);
 	mem_free(s->host);
@@ -161,7 +161,7 @@ advance(struct tls_session *s, struct bytes *clear)
 
 	if (!s->is_open) {
 		rc = gnutls_handshake(s->gnutls);
-		if (rc >= 0 && s->host != NULL && !s->is_verified)
+		if (rc >= 0 && s->host != nullptr && !s->is_verified)
 			rc = GNUTLS_E_NO_CERTIFICATE_FOUND;
 		s->is_open = rc >= 0;
 		return s->is_open ? 1 : rc;
@@ -197,7 +197,7 @@ tls_session_receive(struct tls_session *s, struct slice in, struct bytes *clear,
 	*why = rc == GNUTLS_E_FATAL_ALERT_RECEIVED
 		       ? gnutls_alert_get_name(gnutls_alert_get(s->gnutls))
 		       : gnutls_strerror(rc);
-	if (*why == NULL)
+	if (*why == nullptr)
 		*why = "an unknown alert";
 	gnutls_alert_send_appropriate(s->gnutls, rc);
 	return TLS_BAD;
@@ -232,14 +232,14 @@ bool
 tls_session_verify(const struct tls_session *s, const struct trust *trust,
 		   struct who *who, char why[TLS_WHY_BYTES])
 {
-	gnutls_x509_crt_t crts[CHAIN_MAX] = {NULL};
+	gnutls_x509_crt_t crts[CHAIN_MAX] = {nullptr};
 	unsigned count = 0, n = 0;
 	const gnutls_datum_t *chain =
 		gnutls_certificate_get_peers(s->gnutls, &count);
 	bool ok;
 
 	*who = (struct who){.scope = SCOPE_NONE};
-	if (chain == NULL || count == 0)
+	if (chain == nullptr || count == 0)
 		return true;
 	while (n < count && n < CHAIN_MAX &&
 	       authority_cert_import(
@@ -258,10 +258,10 @@ tls_session_validity(const struct tls_session *s)
 	unsigned count = 0;
 	const gnutls_datum_t *chain =
 		gnutls_certificate_get_peers(s->gnutls, &count);
-	gnutls_x509_crt_t crt = NULL;
-	struct validity v = {.until_s = 0};
+	gnutls_x509_crt_t crt = nullptr;
+	struct validity v = {};
 
-	if (chain != NULL && count > 0 &&
+	if (chain != nullptr && count > 0 &&
 	    authority_cert_import((struct slice){chain->data, chain->size},
 				  GNUTLS_X509_FMT_DER, &crt) >= 0)
 		v = (struct validity){gnutls_x509_crt_get_activation_time(crt),

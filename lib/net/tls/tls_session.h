@@ -11,7 +11,7 @@
 
 struct tls_session;
 
-/* Both return NULL if GnuTLS fails. */
+/* Both return null if GnuTLS fails. */
 struct tls_session *tls_session_new(struct trust *trust);
 /* The client's side, with a trust from trust_prepare(). `host` is a name, or an
  * address without brackets, and is copied. The handshake begins with a
@@ -19,7 +19,7 @@ struct tls_session *tls_session_new(struct trust *trust);
  * for `host`. */
 struct tls_session *tls_session_new_client(struct trust *trust,
 					   const char *host);
-void tls_session_free(struct tls_session *s); /* NULL is fine. */
+void tls_session_free(struct tls_session *s); /* Null is fine. */
 
 enum tls_result {
 	TLS_HANDSHAKE, /* The handshake is not complete yet. */
@@ -43,7 +43,7 @@ bool tls_session_send(struct tls_session *s, struct slice clear,
 /* Append the alert close_notify. */
 void tls_session_end(struct tls_session *s, struct bytes *out);
 
-/* After TLS_BAD: why the client has refused the server's certificate; NULL if
+/* After TLS_BAD: why the client has refused the server's certificate; null if
  * it has not. */
 const char *tls_session_server_fault(const struct tls_session *s);
 /* Why a client's handshake has failed. */

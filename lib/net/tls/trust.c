@@ -65,22 +65,23 @@ trust_file_read(const char *path, size_t max, struct bytes *out,
 static char *
 choose_path(const char *dir, const char *name, const char *path)
 {
-	if (path != NULL && path[0] != '\0')
+	if (path != nullptr && path[0] != '\0')
 		return mem_strdup(path);
-	return dir != NULL && dir[0] != '\0' ? file_path(dir, name) : NULL;
+	return dir != nullptr && dir[0] != '\0' ? file_path(dir, name)
+						: nullptr;
 }
 
 static char *
 copy_path(const char *path)
 {
-	return choose_path(NULL, NULL, path);
+	return choose_path(nullptr, nullptr, path);
 }
 
 static void
 drop_path(char **path)
 {
 	mem_free(*path);
-	*path = NULL;
+	*path = nullptr;
 }
 
 /* Unlike access(), this asks for the effective user. */
@@ -100,16 +101,16 @@ trust_files_find(const char *dir, const char *authority, const char *cert,
 		.authority = choose_path(dir, TLS_AUTHORITY, authority),
 		.cert = choose_path(dir, TLS_CERT, cert),
 		.key = choose_path(dir, TLS_KEY, key),
-		.revoked = choose_path(dir, TLS_REVOKED, NULL),
-		.tokens = choose_path(dir, TLS_TOKENS, NULL),
+		.revoked = choose_path(dir, TLS_REVOKED, nullptr),
+		.tokens = choose_path(dir, TLS_TOKENS, nullptr),
 	};
-	if (has_token && (files->cert == NULL || files->key == NULL ||
+	if (has_token && (files->cert == nullptr || files->key == nullptr ||
 			  !is_readable(files->cert))) {
 		drop_path(&files->cert);
 		drop_path(&files->key);
 	}
-	if (files->authority != NULL &&
-	    (has_token || (files->cert != NULL && files->key != NULL)))
+	if (files->authority != nullptr &&
+	    (has_token || (files->cert != nullptr && files->key != nullptr)))
 		return RK_OK;
 	trust_files_free(files);
 	error_set(err, RK_USAGE, "TLS needs a CA, a certificate and its key");
@@ -121,10 +122,10 @@ trust_files_revoked(const struct tls_files *files)
 {
 	struct stat st;
 
-	return files->revoked != NULL && (stat(files->revoked, &st) == 0 ||
-					  errno != ENOENT)
+	return files->revoked != nullptr && (stat(files->revoked, &st) == 0 ||
+					     errno != ENOENT)
 		       ? files->revoked
-		       : NULL;
+		       : nullptr;
 }
 
 /* A name for `fd` that no earlier file has had: libcurl reuses a connection if
@@ -146,7 +147,7 @@ bool
 trust_files_put(struct tls_files *files, char **path, const struct bytes *data)
 {
 	const int fd = memfd_create("raftkit", MFD_CLOEXEC);
-	struct bytes held = {.data = NULL};
+	struct bytes held = {};
 
 	if (fd < 0)
 		return false;
@@ -166,8 +167,8 @@ trust_files_put(struct tls_files *files, char **path, const struct bytes *data)
 void
 trust_files_keep_in(struct tls_files *files, const char *data_dir)
 {
-	struct bytes cert = {.data = NULL}, pin = {.data = NULL};
-	struct bytes path = {.data = NULL};
+	struct bytes cert = {}, pin = {};
+	struct bytes path = {};
 	uint8_t hash[SECRET_HASH];
 	struct rk_error ignored;
 
@@ -196,7 +197,7 @@ trust_files_free(struct tls_files *files)
 	mem_free(files->key);
 	mem_free(files->revoked);
 	mem_free(files->tokens);
-	*files = (struct tls_files){.authority = NULL};
+	*files = (struct tls_files){};
 }
 
 /* ---- verifying ---- */
@@ -242,7 +243,7 @@ trust_read_owner(gnutls_x509_crt_t crt, struct who *who)
 	for (i = 0;; i++) {
 		size = sizeof uri - 1;
 		kind = gnutls_x509_crt_get_subject_alt_name(crt, i, uri, &size,
-							    NULL);
+							    nullptr);
 		if (kind == GNUTLS_E_REQUESTED_DATA_NOT_AVAILABLE)
 			return false;
 		if (kind != GNUTLS_SAN_URI)
@@ -268,7 +269,7 @@ chain_status(const struct trust *t, gnutls_x509_crt_t *chain, unsigned count,
 
 	if (count == 0 ||
 	    gnutls_x509_trust_list_verify_crt2(t->list, chain, count, &purpose,
-					       1, 0, &status, NULL) < 0)
+					       1, 0, &status, nullptr) < 0)
 		status |= GNUTLS_CERT_INVALID;
 	return status;
 }
@@ -320,7 +321,7 @@ read_token(char *line, struct token *token)
 	    gnutls_hex2bin(line, digits, token->hash, &size) < 0)
 		return false;
 	name = strchr(scope, ' ');
-	if (name == NULL)
+	if (name == nullptr)
 		return false;
 	*name++ = '\0';
 	token->who = (struct who){.scope = SCOPE_NONE};
@@ -329,13 +330,13 @@ read_token(char *line, struct token *token)
 		keys += strlen(TOKEN_KEYS);
 		keys[strcspn(keys, " \t\r")] = '\0';
 	} else {
-		keys = NULL;
+		keys = nullptr;
 	}
 	name[strcspn(name, " \t\r")] = '\0';
 	snprintf(token->who.name, sizeof token->who.name, "%s", name);
 	return who_scope_read(scope, &token->who.scope) &&
 	       who_name_is_valid(name) &&
-	       (keys == NULL || who_read_keys(keys, &token->who));
+	       (keys == nullptr || who_read_keys(keys, &token->who));
 }
 
 /* The order of trust.by_hash, without regard to the position in the list. */
@@ -373,7 +374,7 @@ enum rk_code
 trust_read_tokens(struct trust *t, const struct bytes *list, const char *path,
 		  struct rk_error *err)
 {
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	unsigned number = 0;
 	size_t cap = 0;
 	char *line, *next;
@@ -413,11 +414,11 @@ trust_list_tokens(const struct bytes *list, const char *path,
 		  void (*each)(void *user, const struct who *who), void *user,
 		  struct rk_error *err)
 {
-	struct trust t = {.tokens = NULL};
+	struct trust t = {};
 	enum rk_code rc = trust_read_tokens(&t, list, path, err);
 	size_t i;
 
-	for (i = 0; i < t.token_count && !rc && each != NULL; i++)
+	for (i = 0; i < t.token_count && !rc && each != nullptr; i++)
 		each(user, &t.tokens[i].who);
 	trust_close_tokens(&t);
 	return rc;
@@ -443,7 +444,7 @@ trust_keeps_tokens(const struct trust *t, const struct trust *old)
 	return i == old->token_count;
 }
 
-/* The last line of the list for this token; or NULL. The timing of the search
+/* The last line of the list for this token; or null. The timing of the search
  * reveals at most parts of hashes, from which nobody can derive a token. */
 static const struct token *
 find_line(const struct trust *t, const char *token, bool is_limited)
@@ -460,7 +461,7 @@ find_line(const struct trust *t, const char *token, bool is_limited)
 			high = middle;
 	}
 	if (low == 0 || compare_token(t->by_hash[low - 1], hash, is_limited))
-		return NULL;
+		return nullptr;
 	return t->by_hash[low - 1];
 }
 
@@ -470,11 +471,11 @@ trust_find_token(const struct trust *t, const char *token, struct who *who)
 	const struct token *const limited = find_line(t, token, true);
 	const struct token *found = find_line(t, token, false);
 
-	if (found == NULL || (limited != NULL && limited > found))
+	if (found == nullptr || (limited != nullptr && limited > found))
 		found = limited;
-	if (found != NULL)
+	if (found != nullptr)
 		*who = found->who;
-	return found != NULL;
+	return found != nullptr;
 }
 
 /* ---- loading ---- */
@@ -483,7 +484,7 @@ static bool
 has_text(const struct bytes *b, const char *text)
 {
 	return b->len > 0 &&
-	       memmem(b->data, b->len, text, strlen(text)) != NULL;
+	       memmem(b->data, b->len, text, strlen(text)) != nullptr;
 }
 
 /* GnuTLS has refused the `text` of a file, which should hold `what` in a PEM
@@ -520,8 +521,9 @@ add_revoked(struct trust *t, const struct bytes *list, unsigned flags)
 {
 	const gnutls_datum_t pem = datum_of(list);
 
-	return gnutls_x509_trust_list_add_trust_mem(
-		       t->list, NULL, &pem, GNUTLS_X509_FMT_PEM, flags, 0) > 0;
+	return gnutls_x509_trust_list_add_trust_mem(t->list, nullptr, &pem,
+						    GNUTLS_X509_FMT_PEM, flags,
+						    0) > 0;
 }
 
 static enum rk_code
@@ -530,7 +532,7 @@ load_authority(struct trust *t, const struct tls_files *f, struct rk_error *err)
 	const gnutls_datum_t authority = datum_of(&t->authority);
 	const struct bytes *list = &t->sources[SOURCE_GIVEN].of[LIST_REVOKED];
 
-	if (gnutls_x509_trust_list_add_trust_mem(t->list, &authority, NULL,
+	if (gnutls_x509_trust_list_add_trust_mem(t->list, &authority, nullptr,
 						 GNUTLS_X509_FMT_PEM, 0,
 						 0) <= 0) {
 		if (diagnose(f->authority, &t->authority, "certificate",
@@ -554,7 +556,7 @@ load_key_pair(struct trust *t, const struct tls_files *f, struct rk_error *err)
 {
 	const gnutls_datum_t cert = datum_of(&t->cert), key = datum_of(&t->key);
 	const int rc = gnutls_certificate_set_x509_key_mem2(
-		t->credentials, &cert, &key, GNUTLS_X509_FMT_PEM, NULL, 0);
+		t->credentials, &cert, &key, GNUTLS_X509_FMT_PEM, nullptr, 0);
 
 	if (rc >= 0)
 		return RK_OK;
@@ -568,11 +570,11 @@ load_key_pair(struct trust *t, const struct tls_files *f, struct rk_error *err)
 			 f->key, gnutls_strerror(rc));
 }
 
-/* Read a file that must exist, unless `path` is NULL. */
+/* Read a file that must exist, unless `path` is null. */
 static enum rk_code
 read_needed(const char *path, struct bytes *text, struct rk_error *err)
 {
-	if (path == NULL ||
+	if (path == nullptr ||
 	    trust_file_read(path, FILE_BYTES, text, err) == RK_OK)
 		return RK_OK;
 	if (err->code == RK_ABSENT)
@@ -595,7 +597,7 @@ trust_read_files(struct trust *t, const struct tls_files *f,
 	    read_needed(f->cert, &t->cert, err) ||
 	    read_needed(f->key, &t->key, err))
 		return err->code;
-	return revoked_path != NULL && revoked->len == 0
+	return revoked_path != nullptr && revoked->len == 0
 		       ? refuse_revoked(f, err)
 		       : RK_OK;
 }
@@ -609,12 +611,12 @@ trust_load(struct trust *t, const struct tls_files *f, bool is_client,
 	if (lazy_load(LAZY_GNUTLS, err))
 		return err->code;
 	if (gnutls_certificate_allocate_credentials(&t->credentials) < 0 ||
-	    gnutls_priority_init2(&t->priority, priority, NULL, 0) < 0)
+	    gnutls_priority_init2(&t->priority, priority, nullptr, 0) < 0)
 		return error_set(err, RK_FAILED, "initialise GnuTLS");
 	gnutls_certificate_get_trust_list(t->credentials, &t->list);
-	if (f->authority != NULL && load_authority(t, f, err))
+	if (f->authority != nullptr && load_authority(t, f, err))
 		return err->code;
-	return f->cert != NULL ? load_key_pair(t, f, err) : RK_OK;
+	return f->cert != nullptr ? load_key_pair(t, f, err) : RK_OK;
 }
 
 enum rk_code
@@ -665,9 +667,9 @@ trust_ref(struct trust *t)
 static void
 unload(struct trust *t)
 {
-	if (t->credentials != NULL)
+	if (t->credentials != nullptr)
 		gnutls_certificate_free_credentials(t->credentials);
-	if (t->priority != NULL)
+	if (t->priority != nullptr)
 		gnutls_priority_deinit(t->priority);
 	bytes_close(&t->authority);
 	bytes_close(&t->cert);
@@ -680,9 +682,9 @@ unload(struct trust *t)
 void
 trust_unref(struct trust *t)
 {
-	if (t == NULL || --t->refs > 0)
+	if (t == nullptr || --t->refs > 0)
 		return;
-	if (t->base != NULL)
+	if (t->base != nullptr)
 		trust_unref(t->base);
 	else
 		unload(t);
@@ -726,7 +728,7 @@ trust_renew_ms(const struct trust *t)
 const char *
 trust_own_fault(const struct trust *t)
 {
-	return t->fault[0] != '\0' ? t->fault : NULL;
+	return t->fault[0] != '\0' ? t->fault : nullptr;
 }
 
 bool
@@ -738,7 +740,7 @@ trust_is_early(const struct trust *t)
 bool
 trust_accepts(const struct trust *t, struct slice cert, char why[TLS_WHY_BYTES])
 {
-	gnutls_x509_crt_t crt = NULL;
+	gnutls_x509_crt_t crt = nullptr;
 	struct who who;
 	bool ok;
 

@@ -31,13 +31,13 @@ struct validity {
 
 /* Paths. */
 struct tls_files {
-	char *dir; /* May be NULL. */
+	char *dir; /* May be null. */
 	char *authority;
 	char *cert;
 	char *key;
-	char *revoked; /* May be NULL, or not exist. */
-	char *tokens;  /* Hashes of tokens. May be NULL, or not exist. */
-	/* Where a member keeps lists that `dir` cannot take; or NULL. */
+	char *revoked; /* May be null, or not exist. */
+	char *tokens;  /* Hashes of tokens. May be null, or not exist. */
+	/* Where a member keeps lists that `dir` cannot take; or null. */
 	char *kept;
 	int held[4]; /* See trust_files_put(). */
 	size_t held_count;
@@ -48,20 +48,19 @@ struct tls_files {
  * mounts secrets as links, and the shell's <(...) is a link to a pipe.
  * RK_ABSENT if there is no such file, RK_CORRUPT if it has more than `max`
  * bytes. */
-RK_CHECKED enum rk_code trust_file_read(const char *path, size_t max,
-					struct bytes *out,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code trust_file_read(const char *path, size_t max,
+					   struct bytes *out,
+					   struct rk_error *err);
 
-/* Find the paths: each one that is neither NULL nor empty overrides the file in
- * `dir`, which may be NULL. RK_USAGE if authority, certificate or key has no
+/* Find the paths: each one that is neither null nor empty overrides the file in
+ * `dir`, which may be null. RK_USAGE if authority, certificate or key has no
  * path. With `has_token` only the authority is needed; certificate and key are
  * used if both are available. */
-RK_CHECKED enum rk_code trust_files_find(const char *dir, const char *authority,
-					 const char *cert, const char *key,
-					 bool has_token,
-					 struct tls_files *files,
-					 struct rk_error *err);
-/* The path of the revocation list; NULL if there is none. A list that cannot be
+[[nodiscard]] enum rk_code
+trust_files_find(const char *dir, const char *authority, const char *cert,
+		 const char *key, bool has_token, struct tls_files *files,
+		 struct rk_error *err);
+/* The path of the revocation list; null if there is none. A list that cannot be
  * accessed counts as present: it may revoke a certificate. */
 const char *trust_files_revoked(const struct tls_files *files);
 /* Make one of the paths that of a copy of `data` in memory. If the system has
@@ -76,10 +75,11 @@ void trust_files_free(struct tls_files *files);
 struct trust;
 
 /* RK_USAGE if a file is wrong or missing; but see trust_own_fault(). */
-RK_CHECKED enum rk_code trust_open(const struct tls_files *files,
-				   struct trust **trust, struct rk_error *err);
+[[nodiscard]] enum rk_code trust_open(const struct tls_files *files,
+				      struct trust **trust,
+				      struct rk_error *err);
 struct trust *trust_ref(struct trust *t);
-void trust_unref(struct trust *t); /* NULL is fine. */
+void trust_unref(struct trust *t); /* Null is fine. */
 
 /* Like `t`, but it also uses the lists of `more` that are not empty. They must
  * be verified, and are copied. No file is read. */
@@ -94,7 +94,7 @@ struct trust *trust_after(struct trust *t, const struct trust *old);
 void trust_hold(const struct trust *t, struct tls_files *files);
 
 /* Why others will reject this member's certificate, for example because it was
- * revoked; NULL if they will accept it. */
+ * revoked; null if they will accept it. */
 const char *trust_own_fault(const struct trust *t);
 
 /* Whether the only fault of this member's certificate is that it is not valid
@@ -130,9 +130,9 @@ uint64_t trust_until_ms(const struct trust *t);
 /* When two thirds of the lifetime of this member's certificate are over. */
 uint64_t trust_renew_ms(const struct trust *t);
 
-/* Call `each`, which may be NULL, for the owner of each token in a list.
+/* Call `each`, which may be null, for the owner of each token in a list.
  * RK_USAGE: a line is wrong; the message calls the list `path`. */
-RK_CHECKED enum rk_code
+[[nodiscard]] enum rk_code
 trust_list_tokens(const struct bytes *list, const char *path,
 		  void (*each)(void *user, const struct who *who), void *user,
 		  struct rk_error *err);

@@ -24,7 +24,7 @@
 static char *
 copy_path(const char *path)
 {
-	return path != NULL ? mem_strdup(path) : NULL;
+	return path != nullptr ? mem_strdup(path) : nullptr;
 }
 
 static struct trust *
@@ -44,9 +44,9 @@ trust_new(const struct tls_files *files, const char *cwd)
 char *
 trust_locate(const struct trust *t, const char *path)
 {
-	if (path == NULL || path[0] == '/')
+	if (path == nullptr || path[0] == '/')
 		return copy_path(path);
-	return t->cwd != NULL ? file_path(t->cwd, path) : NULL;
+	return t->cwd != nullptr ? file_path(t->cwd, path) : nullptr;
 }
 
 static void
@@ -73,14 +73,14 @@ trust_read_client(const struct tls_files *files, const struct bytes *cert,
 	char cwd[PATH_MAX];
 	struct trust *t;
 
-	if (cert != NULL)
+	if (cert != nullptr)
 		used.cert = used.key = in_memory;
 	t = trust_new(&used, getcwd(cwd, sizeof cwd));
 	if (trust_read_files(t, &used, err)) {
 		trust_unref(t);
 		return err->code;
 	}
-	if (cert != NULL) {
+	if (cert != nullptr) {
 		copy_text(&t->cert, cert);
 		copy_text(&t->key, key);
 	}
@@ -91,7 +91,7 @@ trust_read_client(const struct tls_files *files, const struct bytes *cert,
 struct trust *
 trust_new_pinned(const char *pin)
 {
-	struct trust *t = trust_new(&(struct tls_files){.dir = NULL}, NULL);
+	struct trust *t = trust_new(&(struct tls_files){}, nullptr);
 
 	snprintf(t->pin, sizeof t->pin, "%s", pin);
 	return t;
@@ -121,7 +121,7 @@ has_same_authority(const struct trust *t, const struct trust *old)
 {
 	return old->authority.len == 0 ||
 	       memmem(t->authority.data, t->authority.len, old->authority.data,
-		      old->authority.len) != NULL ||
+		      old->authority.len) != nullptr ||
 	       list_has_signer(&t->authority, &old->GIVEN) ||
 	       list_has_signer(&t->authority, &old->LEARNED);
 }
@@ -155,7 +155,7 @@ trust_prepare(struct trust **trust, struct rk_error *err)
 {
 	struct trust *t;
 
-	if ((*trust)->credentials != NULL)
+	if ((*trust)->credentials != nullptr)
 		return RK_OK;
 	t = begin_successor(*trust);
 	if (load_successor(t, *trust, err))
@@ -183,10 +183,10 @@ static bool
 reread(const struct trust *t, const char *name, struct bytes *text)
 {
 	char *path = trust_locate(t, name);
-	struct bytes now = {.data = NULL};
+	struct bytes now = {};
 	struct rk_error ignored;
 	struct stat st;
-	const bool has_changed = path != NULL && stat(path, &st) == 0 &&
+	const bool has_changed = path != nullptr && stat(path, &st) == 0 &&
 				 S_ISREG(st.st_mode) &&
 				 list_read(path, &now, &ignored) == RK_OK &&
 				 now.len > 0 && !is_same(&now, text);
@@ -214,9 +214,9 @@ reread_files(const struct trust *old, bool with_pair)
 		has_changed |= reread(t, t->files.key, &t->key);
 	}
 	if (has_changed)
-		return load_successor(t, old, &ignored) ? NULL : t;
+		return load_successor(t, old, &ignored) ? nullptr : t;
 	trust_unref(t);
-	return NULL;
+	return nullptr;
 }
 
 /* A certificate whose key has not arrived yet must not hide a revocation. */
@@ -225,7 +225,7 @@ trust_reread(const struct trust *old)
 {
 	struct trust *t = reread_files(old, true);
 
-	return t != NULL ? t : reread_files(old, false);
+	return t != nullptr ? t : reread_files(old, false);
 }
 
 /* A client at a socket loads GnuTLS only for a list that it does not have. */
@@ -236,10 +236,10 @@ load_and_learn(const struct trust *old, const struct bytes *list)
 	struct rk_error ignored;
 
 	if (is_same(list, &old->GIVEN))
-		return NULL;
+		return nullptr;
 	loaded = begin_successor(old);
 	if (load_successor(loaded, old, &ignored))
-		return NULL;
+		return nullptr;
 	t = trust_learn(loaded, list);
 	trust_unref(loaded);
 	return t;
@@ -252,20 +252,20 @@ trust_learn(const struct trust *old, const struct bytes *list)
 	struct trust *t;
 	char *dir;
 
-	if (old->credentials == NULL)
+	if (old->credentials == nullptr)
 		return load_and_learn(old, list);
 	if (!trust_has_signed(old, LIST_REVOKED, list) ||
 	    !list_covers(LIST_REVOKED, list, &old->GIVEN) ||
 	    !list_covers(LIST_REVOKED, list, &old->LEARNED))
-		return NULL;
+		return nullptr;
 	dir = trust_locate(old, old->files.dir);
 	/* If this fails, the next client fetches the list again. */
-	if (dir != NULL && cert_dir_has_signed(dir, list))
+	if (dir != nullptr && cert_dir_has_signed(dir, list))
 		(void)(list_keep(dir, LIST_REVOKED, list, &ignored) == RK_OK);
 	mem_free(dir);
 	t = begin_successor(old);
 	copy_text(&t->LEARNED, list);
-	return load_successor(t, old, &ignored) ? NULL : t;
+	return load_successor(t, old, &ignored) ? nullptr : t;
 }
 
 /* ---- verifying a server ---- */
@@ -277,9 +277,9 @@ name_others(gnutls_session_t session, char text[TLS_WHY_BYTES])
 	const gnutls_datum_t *der =
 		gnutls_certificate_get_peers(session, &count);
 	char names[NAMES_BYTES] = "";
-	gnutls_x509_crt_t crt = NULL;
+	gnutls_x509_crt_t crt = nullptr;
 
-	if (der != NULL && count > 0 &&
+	if (der != nullptr && count > 0 &&
 	    authority_cert_import((struct slice){der->data, der->size},
 				  GNUTLS_X509_FMT_DER, &crt) >= 0)
 		names_write(crt, names);
@@ -307,7 +307,7 @@ chain_fault(gnutls_session_t session, const char *host,
 					    &status) < 0)
 		return "its certificate cannot be verified";
 	if (status == 0)
-		return NULL;
+		return nullptr;
 	if ((status & (GNUTLS_CERT_SIGNER_NOT_FOUND |
 		       GNUTLS_CERT_SIGNATURE_FAILURE)) != 0) {
 		*cause = CAUSE_FOREIGN;
@@ -335,7 +335,7 @@ chain_fault(gnutls_session_t session, const char *host,
 static bool
 has_pin(gnutls_x509_crt_t crt, const char *pin)
 {
-	struct bytes own = {.data = NULL};
+	struct bytes own = {};
 	const bool has = authority_cert_write_pin(crt, &own) &&
 			 own.len == strlen(pin) &&
 			 memcmp(own.data, pin, own.len) == 0;
@@ -351,14 +351,14 @@ own_fault(const struct trust *t, gnutls_session_t session)
 	unsigned count = 0;
 	const gnutls_datum_t *der =
 		gnutls_certificate_get_peers(session, &count);
-	const char *fault = NULL;
-	gnutls_x509_crt_t crt = NULL;
+	const char *fault = nullptr;
+	gnutls_x509_crt_t crt = nullptr;
 
-	if (der == NULL || count == 0 ||
+	if (der == nullptr || count == 0 ||
 	    authority_cert_import((struct slice){der->data, der->size},
 				  GNUTLS_X509_FMT_DER, &crt) < 0)
 		fault = "its certificate cannot be read";
-	else if (t->files.authority == NULL && !has_pin(crt, t->pin))
+	else if (t->files.authority == nullptr && !has_pin(crt, t->pin))
 		fault = "its public key is not the expected one";
 	else if (revocations_have_cert(crt, &t->revocations))
 		fault = "its certificate was revoked";
@@ -371,9 +371,9 @@ trust_server_fault(const struct trust *t, gnutls_session_t session,
 		   const char *host, char text[TLS_WHY_BYTES],
 		   enum cause *cause)
 {
-	const char *fault = t->files.authority != NULL
+	const char *fault = t->files.authority != nullptr
 				    ? chain_fault(session, host, text, cause)
-				    : NULL;
+				    : nullptr;
 
-	return fault != NULL ? fault : own_fault(t, session);
+	return fault != nullptr ? fault : own_fault(t, session);
 }

@@ -31,7 +31,7 @@ longest(const struct trust *t, enum list_kind kind)
 static enum rk_code
 combine(struct trust *t, struct rk_error *err)
 {
-	struct bytes valid = {.data = NULL}, fewer = {.data = NULL};
+	struct bytes valid = {}, fewer = {};
 	const struct lists *l;
 	enum list_kind kind;
 	enum rk_code rc;
@@ -71,8 +71,8 @@ trust_load_lists(struct trust *t, const struct tls_files *f,
 	authority_pin(&t->authority, t->authority_pin);
 	/* A wrong line is found here, under its own number. */
 	if (list_read(f->tokens, tokens, err) ||
-	    trust_list_tokens(tokens, f->tokens, NULL, NULL, err) ||
-	    (f->kept != NULL && lists_read(f->kept, kept, err)))
+	    trust_list_tokens(tokens, f->tokens, nullptr, nullptr, err) ||
+	    (f->kept != nullptr && lists_read(f->kept, kept, err)))
 		return err->code;
 	for (kind = 0; kind < LIST_KINDS; kind++) {
 		if (kept->of[kind].len == 0 ||
@@ -100,8 +100,8 @@ trust_close_lists(struct trust *t)
 
 /* ---- lists in memory ---- */
 
-_Static_assert(offsetof(struct trust, base) <= sizeof(void *),
-	       "only `refs` precedes the fields that trust_with() copies");
+static_assert(offsetof(struct trust, base) <= sizeof(void *),
+	      "only `refs` precedes the fields that trust_with() copies");
 
 struct trust *
 trust_with(struct trust *t, const struct lists *more)
@@ -115,10 +115,10 @@ trust_with(struct trust *t, const struct lists *more)
 	/* Another thread may be changing `refs`. */
 	memcpy(&next->base, &t->base, sizeof *t - offsetof(struct trust, base));
 	next->refs = 1;
-	next->base = trust_ref(t->base != NULL ? t->base : t);
-	next->revocations = (struct revocations){.count = 0};
-	next->tokens = NULL;
-	next->by_hash = NULL;
+	next->base = trust_ref(t->base != nullptr ? t->base : t);
+	next->revocations = (struct revocations){};
+	next->tokens = nullptr;
+	next->by_hash = nullptr;
 	next->token_count = 0;
 	memset(next->sources, 0, sizeof next->sources);
 	for (source = 0; source < SOURCES; source++) {
@@ -142,7 +142,7 @@ lost_list(const struct trust *t, const struct trust *old, enum list_kind kind)
 {
 	const struct bytes *given = &t->sources[SOURCE_GIVEN].of[kind];
 	const struct bytes *list = &old->sources[SOURCE_MEMORY].of[kind];
-	const struct bytes none = {.data = NULL};
+	const struct bytes none = {};
 
 	if (list->len == 0) {
 		/* Tokens that were removed by hand must not come back. */

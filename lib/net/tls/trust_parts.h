@@ -33,7 +33,7 @@ enum list_source { SOURCE_GIVEN, SOURCE_KEPT, SOURCE_MEMORY, SOURCES };
 struct trust {
 	/* No other field changes, so threads can share a trust. */
 	atomic_uint refs;
-	/* If not NULL, it owns the fields from here to `kept`. */
+	/* If not null, it owns the fields from here to `kept`. */
 	struct trust *base;
 	gnutls_certificate_credentials_t credentials;
 	gnutls_priority_t priority;
@@ -77,21 +77,22 @@ datum_of(const struct bytes *text)
 
 /* Fill the texts of `t` from the files that have a path: authority, given
  * revocations, certificate and key. RK_USAGE: one cannot be read. */
-RK_CHECKED enum rk_code trust_read_files(struct trust *t,
-					 const struct tls_files *f,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code trust_read_files(struct trust *t,
+					    const struct tls_files *f,
+					    struct rk_error *err);
 
 /* Give these texts to GnuTLS. `f` says which exist, and names them in messages.
  * RK_USAGE: one is wrong. */
-RK_CHECKED enum rk_code trust_load(struct trust *t, const struct tls_files *f,
-				   bool is_client, struct rk_error *err);
+[[nodiscard]] enum rk_code trust_load(struct trust *t,
+				      const struct tls_files *f, bool is_client,
+				      struct rk_error *err);
 
 /* One of the paths of a client's `t`, as it was meant when the client was
- * opened. NULL if there is none. The caller frees it. */
+ * opened. Null if there is none. The caller frees it. */
 char *trust_locate(const struct trust *t, const char *path);
 
 /* For a client's session, while it receives the server's certificate: why that
- * is not accepted for `host`; NULL if it is. The result may be in `text`.
+ * is not accepted for `host`; null if it is. The result may be in `text`.
  * `*cause` is set only if there is a specific one. */
 const char *trust_server_fault(const struct trust *t, gnutls_session_t session,
 			       const char *host, char text[TLS_WHY_BYTES],
@@ -109,20 +110,20 @@ enum rk_code trust_verify_own(struct trust *t, struct rk_error *err);
 
 /* Give `t`, which has no tokens, those of `list` from the file `path`. Close
  * them also after a failure. */
-RK_CHECKED enum rk_code trust_read_tokens(struct trust *t,
-					  const struct bytes *list,
-					  const char *path,
-					  struct rk_error *err);
+[[nodiscard]] enum rk_code trust_read_tokens(struct trust *t,
+					     const struct bytes *list,
+					     const char *path,
+					     struct rk_error *err);
 void trust_close_tokens(struct trust *t);
 
 /* Read all lists but the given revocations, which `t` has already, and use
  * them. */
-RK_CHECKED enum rk_code trust_load_lists(struct trust *t,
-					 const struct tls_files *f,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code trust_load_lists(struct trust *t,
+					    const struct tls_files *f,
+					    struct rk_error *err);
 void trust_close_lists(struct trust *t);
 
-/* Returns the result of GnuTLS. `*crt` must be NULL; the caller frees it, also
+/* Returns the result of GnuTLS. `*crt` must be null; the caller frees it, also
  * after a failure. */
 int authority_cert_import(struct slice text, gnutls_x509_crt_fmt_t format,
 			  gnutls_x509_crt_t *crt);

@@ -99,7 +99,7 @@ who_write_keys(struct bytes *out, const struct who *who)
 	for (p = who->keys; p[0] != '\0' && p[1] != '\0'; p++) {
 		if (*p == '\n')
 			bytes_append_char(out, ',');
-		else if (strchr(PLAIN "/*@:", *p) != NULL)
+		else if (strchr(PLAIN "/*@:", *p) != nullptr)
 			bytes_append_char(out, *p);
 		else
 			bytes_printf(out, "%%%02X", (unsigned char)*p);
@@ -121,7 +121,7 @@ decode_pattern(const char **text, char pattern[LIMIT_KEY_BYTES + 2])
 		    !isxdigit((unsigned char)p[2]))
 			return false;
 		pattern[len - 1] =
-			(char)strtol((char[]){p[1], p[2], '\0'}, NULL, 16);
+			(char)strtol((char[]){p[1], p[2], '\0'}, nullptr, 16);
 		p += 2;
 	}
 	pattern[len] = '\0';
@@ -163,7 +163,7 @@ static bool
 read_client(const char *text, struct who *who)
 {
 	const char *scope = strstr(text, SCOPE);
-	size_t len = scope != NULL ? (size_t)(scope - text) : 0;
+	size_t len = scope != nullptr ? (size_t)(scope - text) : 0;
 	const char *keys;
 	char word[8];
 
@@ -174,10 +174,10 @@ read_client(const char *text, struct who *who)
 	scope += strlen(SCOPE);
 	keys = strstr(scope, KEYS);
 	snprintf(word, sizeof word, "%.*s",
-		 keys != NULL ? (int)(keys - scope) : -1, scope);
+		 keys != nullptr ? (int)(keys - scope) : -1, scope);
 	return who_name_is_valid(who->name) &&
 	       who_scope_read(word, &who->scope) &&
-	       (keys == NULL || who_read_keys(keys + strlen(KEYS), who));
+	       (keys == nullptr || who_read_keys(keys + strlen(KEYS), who));
 }
 
 bool

@@ -3,8 +3,6 @@
 #ifndef NET_TLS_WHO_H
 #define NET_TLS_WHO_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 #include "raftkit.h"
 
@@ -43,8 +41,8 @@ struct who who_member(rk_id id);
 
 /* Limit `who` to the keys of one more pattern. RK_USAGE: it is not valid or
  * does not fit, or the scope is above SCOPE_APPEND. */
-RK_CHECKED enum rk_code who_add_keys(struct who *who, const char *pattern,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code who_add_keys(struct who *who, const char *pattern,
+					struct rk_error *err);
 
 /* The patterns as one word, for a URI, a header or a file: percent-encoded, and
  * separated by commas. who_read_keys() returns false unless there is at least

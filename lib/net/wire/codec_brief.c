@@ -57,7 +57,7 @@ digest_of(struct bytes *out, const struct peer_identity *self, struct message m)
 		m.as.heartbeat.round = 0;
 	else
 		m.as.heartbeat_reply.round = 0;
-	peer_encode(out, self, &m, (struct slice){0});
+	peer_encode(out, self, &m, (struct slice){});
 	hash = hash_bytes(out->data + len, out->len - len);
 	out->len = len;
 	return hash % LIMIT_NUMBER + 1;
@@ -68,7 +68,7 @@ put_full(struct bytes *out, struct peer_identity self, const struct message *m,
 	 uint64_t digest)
 {
 	self.digest = digest;
-	peer_encode(out, &self, m, (struct slice){0});
+	peer_encode(out, &self, m, (struct slice){});
 }
 
 /* A copy that shares no memory with a heartbeat or its reply. */
@@ -77,8 +77,8 @@ kept(const struct peer_message *m)
 {
 	struct peer_message copy = *m;
 
-	copy.body = (struct slice){0};
-	copy.expanded = (struct bytes){0};
+	copy.body = (struct slice){};
+	copy.expanded = (struct bytes){};
 	return copy;
 }
 

@@ -31,7 +31,7 @@ parse_member(const char *text, size_t len, struct member_address *m,
 	const char *url;
 	size_t url_len, scheme_len;
 
-	if (equals == NULL ||
+	if (equals == nullptr ||
 	    text + id_len + strspn(text + id_len, " \t") != equals ||
 	    !bytes_parse_u64(text, id_len, LIMIT_NUMBER, &m->id) || m->id == 0)
 		return error_set(err, RK_USAGE,
@@ -41,7 +41,7 @@ parse_member(const char *text, size_t len, struct member_address *m,
 		url++;
 	url_len = (size_t)(end - url);
 	scheme_len =
-		memmem(url, url_len, "://", 3) != NULL ? 0 : URL_SCHEME_LEN;
+		memmem(url, url_len, "://", 3) != nullptr ? 0 : URL_SCHEME_LEN;
 	if (scheme_len + url_len < sizeof m->url) {
 		memcpy(m->url, URL_SCHEME, scheme_len);
 		memcpy(m->url + scheme_len, url, url_len);
@@ -61,7 +61,7 @@ add_member(struct addresses *a, const struct member_address *m,
 {
 	bool added;
 
-	if (addresses_find(a, m->id) != NULL)
+	if (addresses_find(a, m->id) != nullptr)
 		return error_set(err, RK_USAGE,
 				 "member %" PRIu64 " is listed twice", m->id);
 	if (addresses_owner(a, m->url) != 0)
@@ -81,12 +81,12 @@ enum rk_code
 members_parse(const char *text, struct configuration *c, struct addresses *a,
 	      struct rk_error *err)
 {
-	struct addresses found = {.count = 0};
+	struct addresses found = {};
 	struct member_address m;
 	struct slice part;
 	size_t i;
 
-	while (text != NULL) {
+	while (text != nullptr) {
 		text = bytes_list_part(text, &part);
 		if (part.len > 2 * LIMIT_URL_BYTES)
 			return error_set(err, RK_USAGE,
@@ -115,7 +115,7 @@ encode_ids(struct bytes *out, const char *name, const struct id_set *set)
 	json_put_open(out, name, '[');
 	for (i = 0; i < set->count; i++) {
 		assert(set->ids[i] >= 1 && set->ids[i] <= LIMIT_NUMBER);
-		json_put_u64(out, NULL, set->ids[i]);
+		json_put_u64(out, nullptr, set->ids[i]);
 	}
 	bytes_append_char(out, ']');
 }
@@ -177,7 +177,7 @@ members_encode_sets(struct bytes *out, const struct configuration *c)
 static enum rk_code
 decode_version(const json_t *object, uint64_t *version, struct rk_error *err)
 {
-	if (json_object_get(object, "version") != NULL &&
+	if (json_object_get(object, "version") != nullptr &&
 	    json_get_u64(object, "version", LIMIT_NUMBER, version, err))
 		return err->code;
 	if (*version <= CLUSTER_VERSION)
@@ -192,7 +192,7 @@ enum rk_code
 members_decode_sets(const json_t *object, struct configuration *c,
 		    struct rk_error *err)
 {
-	struct configuration found = {.voters = {.count = 0}};
+	struct configuration found = {.voters = {}};
 	uint64_t version = 0;
 	size_t i;
 
@@ -200,7 +200,7 @@ members_decode_sets(const json_t *object, struct configuration *c,
 	    set_decode(object, "voters", &found.voters, err) ||
 	    set_decode(object, "learners", &found.learners, err))
 		return err->code;
-	if (json_object_get(object, "voters_old") != NULL &&
+	if (json_object_get(object, "voters_old") != nullptr &&
 	    set_decode(object, "voters_old", &found.old, err))
 		return err->code;
 	if (found.voters.count == 0)
@@ -256,7 +256,7 @@ encode_optional(struct bytes *out, const struct addresses *a)
 	json_put_open(out, "joining", '[');
 	for (m = a->members; m < end; m++) {
 		if (m->joining)
-			json_put_u64(out, NULL, m->id);
+			json_put_u64(out, nullptr, m->id);
 	}
 	close_or_omit(out, start, ']');
 	start = out->len;
@@ -377,7 +377,7 @@ decode_each(const json_t *root, const char *name,
 	const char *key;
 	rk_id id;
 
-	if (!is_addresses && json_object_get(root, name) == NULL)
+	if (!is_addresses && json_object_get(root, name) == nullptr)
 		return RK_OK;
 	if (json_get_object(root, name, &object, err))
 		return err->code;
@@ -385,7 +385,7 @@ decode_each(const json_t *root, const char *name,
 	{
 		if (!bytes_parse_u64(key, strlen(key), LIMIT_NUMBER, &id) ||
 		    id == 0 ||
-		    (!is_addresses && addresses_member(a, id) == NULL))
+		    (!is_addresses && addresses_member(a, id) == nullptr))
 			return error_set(err, RK_USAGE,
 					 "%s: \"%.20s\": not an id of a member",
 					 name, key);
@@ -402,7 +402,7 @@ decode_joining(const json_t *root, const struct configuration *c,
 	struct id_set joining;
 	size_t i;
 
-	if (json_object_get(root, "joining") == NULL)
+	if (json_object_get(root, "joining") == nullptr)
 		return RK_OK;
 	if (set_decode(root, "joining", &joining, err))
 		return err->code;
@@ -424,7 +424,7 @@ decode_kept(const json_t *root, struct addresses *a, struct rk_error *err)
 	json_t *object;
 	uint64_t crc32c;
 
-	if (json_object_get(root, "kept") == NULL)
+	if (json_object_get(root, "kept") == nullptr)
 		return RK_OK;
 	if (json_get_object(root, "kept", &object, err))
 		return err->code;
@@ -445,7 +445,7 @@ check_addresses(const struct id_set *set, const struct addresses *a,
 	size_t i;
 
 	for (i = 0; i < set->count; i++) {
-		if (addresses_find(a, set->ids[i]) == NULL)
+		if (addresses_find(a, set->ids[i]) == nullptr)
 			return error_set(err, RK_USAGE,
 					 "addresses: none for member %" PRIu64,
 					 set->ids[i]);
@@ -457,7 +457,7 @@ enum rk_code
 members_decode(struct slice text, struct configuration *c, struct addresses *a,
 	       struct rk_error *err)
 {
-	struct addresses urls = {.count = 0};
+	struct addresses urls = {};
 	struct configuration sets;
 	json_t *root;
 	bool failed;
@@ -475,11 +475,11 @@ members_decode(struct slice text, struct configuration *c, struct addresses *a,
 		 decode_each(root, "witness", decode_witness, &urls, err) ||
 		 decode_joining(root, &sets, &urls, err) ||
 		 decode_version(root, &urls.version, err) ||
-		 (json_object_get(root, "omits_authors") != NULL &&
+		 (json_object_get(root, "omits_authors") != nullptr &&
 		  json_get_bool(root, "omits_authors", &urls.omits_authors,
 				err)) ||
 		 decode_kept(root, &urls, err) ||
-		 (json_object_get(root, "fence") != NULL &&
+		 (json_object_get(root, "fence") != nullptr &&
 		  json_get_u64(root, "fence", LIMIT_NUMBER, &urls.fence, err));
 	json_decref(root);
 	if (failed)

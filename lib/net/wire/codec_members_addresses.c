@@ -24,7 +24,8 @@ addresses_member(const struct addresses *a, rk_id id)
 {
 	size_t i = find_index(a, id);
 
-	return i < a->count && a->members[i].id == id ? &a->members[i] : NULL;
+	return i < a->count && a->members[i].id == id ? &a->members[i]
+						      : nullptr;
 }
 
 const char *
@@ -32,7 +33,7 @@ addresses_find(const struct addresses *a, rk_id id)
 {
 	const struct member_address *m = addresses_member(a, id);
 
-	return m != NULL ? m->url : NULL;
+	return m != nullptr ? m->url : nullptr;
 }
 
 rk_id

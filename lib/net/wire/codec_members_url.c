@@ -79,7 +79,7 @@ url_complete(const char *text, size_t len, char url[LIMIT_URL_BYTES])
 		/* For example `7401:80`. The system would read 7401 as the
 		 * address 0.0.28.233. */
 		return false;
-	else if (memchr(text, ':', len) == NULL || text[len - 1] == ']')
+	else if (memchr(text, ':', len) == nullptr || text[len - 1] == ']')
 		/* Without a port, or an IPv6 address in brackets, which has
 		 * colons. */
 		port = ":7400";

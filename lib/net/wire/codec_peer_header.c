@@ -19,13 +19,13 @@
 
 /* ---- splitting the text ----
  *
- * Each function returns the end of the part in its name, or NULL if that part
- * is not at `p`, or if `p` is NULL. */
+ * Each function returns the end of the part in its name, or null if that part
+ * is not at `p`, or if `p` is null. */
 
 static const char *
 skip_char(const char *p, const char *end, char c)
 {
-	return p != NULL && p < end && *p == c ? p + 1 : NULL;
+	return p != nullptr && p < end && *p == c ? p + 1 : nullptr;
 }
 
 static const char *
@@ -33,11 +33,11 @@ skip_number(const char *p, const char *end)
 {
 	const char *start = p;
 
-	while (p != NULL && p < end && *p >= '0' && *p <= '9')
+	while (p != nullptr && p < end && *p >= '0' && *p <= '9')
 		p++;
 	if (p == start || (*start == '0' && p > start + 1) ||
 	    p - start > NUMBER_DIGITS)
-		return NULL;
+		return nullptr;
 	return p;
 }
 
@@ -47,17 +47,17 @@ skip_word(const char *p, const char *end, const char *word)
 	size_t len = strlen(word);
 
 	return (size_t)(end - p) >= len && memcmp(p, word, len) == 0 ? p + len
-								     : NULL;
+								     : nullptr;
 }
 
 /* Skip the rest of a string and its closing quote. */
 static const char *
 skip_text(const char *p, const char *end)
 {
-	while (p != NULL && p < end && *p != '"') {
+	while (p != nullptr && p < end && *p != '"') {
 		/* Not ASCII, a control character, or an escape. */
 		if ((signed char)*p < ' ' || *p == '\\')
-			return NULL;
+			return nullptr;
 		p++;
 	}
 	return skip_char(p, end, '"');
@@ -81,7 +81,7 @@ skip_array(const char *p, const char *end)
 
 	if (p < end && *p == ']')
 		return p + 1;
-	while (next != NULL) {
+	while (next != nullptr) {
 		p = next < end && *next == '[' ? skip_pair(next, end)
 					       : skip_number(next, end);
 		next = skip_char(p, end, ',');
@@ -93,7 +93,7 @@ static const char *
 skip_value(const char *p, const char *end)
 {
 	if (p == end)
-		return NULL;
+		return nullptr;
 	switch (*p) {
 	case '"':
 		return skip_text(p + 1, end);
@@ -145,16 +145,16 @@ split(struct header *h)
 	struct header_field *f;
 
 	p = skip_char(p, end, '{');
-	while (p != NULL && h->count < HEADER_FIELDS_MAX) {
+	while (p != nullptr && h->count < HEADER_FIELDS_MAX) {
 		name = skip_char(p, end, '"');
 		p = skip_text(name, end);
 		value = skip_char(p, end, ':');
-		if (value == NULL)
+		if (value == nullptr)
 			return false;
 		f = &h->fields[h->count];
 		f->name = between(name, p - 1);
 		p = skip_value(value, end);
-		if (p == NULL || is_repeated(h, f->name))
+		if (p == nullptr || is_repeated(h, f->name))
 			return false;
 		f->value = between(value, p);
 		h->count++;
@@ -171,7 +171,7 @@ enum rk_code
 header_read(struct header *h, struct slice text, struct rk_error *err)
 {
 	h->text = text;
-	h->json = h->array = NULL;
+	h->json = h->array = nullptr;
 	h->count = h->next = 0;
 	if (split(h))
 		return RK_OK;
@@ -185,14 +185,14 @@ header_read(struct header *h, struct slice text, struct rk_error *err)
 }
 
 /* The result of the JSON parser, for a field that is missing or has another
- * type. NULL, which has no fields, if split() accepted a text that the parser
+ * type. Null, which has no fields, if split() accepted a text that the parser
  * refuses. */
 static const json_t *
 parsed(struct header *h)
 {
 	struct rk_error ignored;
 
-	if (h->json == NULL)
+	if (h->json == nullptr)
 		(void)!json_read(h->text, LIMIT_JSON_BYTES, &h->json, &ignored);
 	return h->json;
 }
@@ -202,7 +202,7 @@ header_close(struct header *h)
 {
 	json_decref(h->json);
 	json_decref(h->array);
-	h->json = h->array = NULL;
+	h->json = h->array = nullptr;
 }
 
 /* ---- a field ---- */
@@ -223,14 +223,14 @@ find(struct header *h, const char *name)
 			return &h->fields[at];
 		}
 	}
-	return NULL;
+	return nullptr;
 }
 
 bool
 header_has(struct header *h, const char *name)
 {
-	return h->count > 0 ? find(h, name) != NULL
-			    : json_object_get(h->json, name) != NULL;
+	return h->count > 0 ? find(h, name) != nullptr
+			    : json_object_get(h->json, name) != nullptr;
 }
 
 enum rk_code
@@ -239,7 +239,7 @@ header_u64(struct header *h, const char *name, uint64_t max, uint64_t *n,
 {
 	const struct header_field *f = find(h, name);
 
-	if (f != NULL &&
+	if (f != nullptr &&
 	    bytes_parse_u64((const char *)f->value.data, f->value.len, max, n))
 		return RK_OK;
 	return json_get_u64(parsed(h), name, max, n, err);
@@ -251,7 +251,8 @@ header_bool(struct header *h, const char *name, bool *value,
 {
 	const struct header_field *f = find(h, name);
 
-	if (f != NULL && (f->value.data[0] == 't' || f->value.data[0] == 'f')) {
+	if (f != nullptr &&
+	    (f->value.data[0] == 't' || f->value.data[0] == 'f')) {
 		*value = f->value.data[0] == 't';
 		return RK_OK;
 	}
@@ -274,7 +275,7 @@ header_text(struct header *h, const char *name, char text[HEADER_TEXT_BYTES],
 	const struct header_field *f = find(h, name);
 	const char *found;
 
-	if (f != NULL && f->value.data[0] == '"') {
+	if (f != nullptr && f->value.data[0] == '"') {
 		copy_text(text, f->value.data + 1, f->value.len - 2);
 		return RK_OK;
 	}
@@ -291,10 +292,10 @@ header_array(struct header *h, const char *name, json_t **array,
 	const struct header_field *f = find(h, name);
 	enum rk_code rc;
 
-	if (f == NULL || f->value.data[0] != '[')
+	if (f == nullptr || f->value.data[0] != '[')
 		return json_get_array(parsed(h), name, array, err);
 	json_decref(h->array);
-	h->array = NULL;
+	h->array = nullptr;
 	rc = json_read(f->value, LIMIT_JSON_BYTES, &h->array, err);
 	*array = h->array;
 	return rc;
@@ -321,7 +322,7 @@ split_ids(struct slice array, struct id_set *set)
 
 	for (; p < end; p = next + 1) {
 		next = skip_number(p, end);
-		if (next == NULL ||
+		if (next == nullptr ||
 		    !bytes_parse_u64(p, (size_t)(next - p), LIMIT_NUMBER,
 				     &id) ||
 		    !add_id(set, id))
@@ -339,7 +340,7 @@ header_ids(struct header *h, const char *name, struct id_set *set,
 	size_t i;
 
 	set->count = 0;
-	if (f != NULL && f->value.data[0] == '[' && split_ids(f->value, set))
+	if (f != nullptr && f->value.data[0] == '[' && split_ids(f->value, set))
 		return RK_OK;
 	set->count = 0;
 	if (json_get_array(parsed(h), name, &array, err))

@@ -18,7 +18,7 @@
  * json_get_...(). */
 struct header {
 	struct slice text; /* Borrowed. */
-	json_t *json;      /* Result of the JSON parser; NULL: not used yet. */
+	json_t *json;      /* Result of the JSON parser; null: not used yet. */
 	json_t *array;     /* The last result of header_array(). */
 	/* Number of fields; 0: only the JSON parser can read the text. */
 	size_t count;
@@ -30,28 +30,28 @@ struct header {
 };
 
 /* After a failure there is nothing to close. */
-RK_CHECKED enum rk_code header_read(struct header *h, struct slice text,
-				    struct rk_error *err);
+[[nodiscard]] enum rk_code header_read(struct header *h, struct slice text,
+				       struct rk_error *err);
 void header_close(struct header *h);
 
 bool header_has(struct header *h, const char *name);
-RK_CHECKED enum rk_code header_u64(struct header *h, const char *name,
-				   uint64_t max, uint64_t *n,
-				   struct rk_error *err);
-RK_CHECKED enum rk_code header_bool(struct header *h, const char *name,
-				    bool *value, struct rk_error *err);
+[[nodiscard]] enum rk_code header_u64(struct header *h, const char *name,
+				      uint64_t max, uint64_t *n,
+				      struct rk_error *err);
+[[nodiscard]] enum rk_code header_bool(struct header *h, const char *name,
+				       bool *value, struct rk_error *err);
 /* A text that is too long is cut off. */
-RK_CHECKED enum rk_code header_text(struct header *h, const char *name,
-				    char text[HEADER_TEXT_BYTES],
-				    struct rk_error *err);
+[[nodiscard]] enum rk_code header_text(struct header *h, const char *name,
+				       char text[HEADER_TEXT_BYTES],
+				       struct rk_error *err);
 /* The array is valid until the next call of header_array() or
  * header_close(). */
-RK_CHECKED enum rk_code header_array(struct header *h, const char *name,
-				     json_t **array, struct rk_error *err);
+[[nodiscard]] enum rk_code header_array(struct header *h, const char *name,
+					json_t **array, struct rk_error *err);
 /* An array of at most LIMIT_MEMBERS ids, in ascending order. */
-RK_CHECKED enum rk_code header_ids(struct header *h, const char *name,
-				   struct id_set *set, struct rk_error *err);
-RK_CHECKED enum rk_code header_object(struct header *h, const char *name,
-				      json_t **object, struct rk_error *err);
+[[nodiscard]] enum rk_code header_ids(struct header *h, const char *name,
+				      struct id_set *set, struct rk_error *err);
+[[nodiscard]] enum rk_code header_object(struct header *h, const char *name,
+					 json_t **object, struct rk_error *err);
 
 #endif /* NET_WIRE_CODEC_PEER_HEADER_H */

@@ -33,10 +33,10 @@ bool
 compress_body(struct slice head, struct slice rest, struct bytes *out)
 {
 	const size_t len = head.len + rest.len;
-	ZSTD_outBuffer to = {mem_resize(NULL, len, 1), len, 0};
+	ZSTD_outBuffer to = {mem_resize(nullptr, len, 1), len, 0};
 	ZSTD_CCtx *z = ZSTD(createCCtx)();
 	const bool fits =
-		z != NULL &&
+		z != nullptr &&
 		!ZSTD(isError)(ZSTD(CCtx_setParameter)(
 			z, ZSTD_c_compressionLevel, LEVEL)) &&
 		!ZSTD(isError)(
@@ -72,7 +72,7 @@ compress_expand(struct slice frame, size_t most, struct bytes *out,
 				 "the body expands to more than %zu bytes",
 				 most);
 	out->len = out->cap = (size_t)size;
-	out->data = mem_resize(NULL, out->cap, 1);
+	out->data = mem_resize(nullptr, out->cap, 1);
 	len = ZSTD(decompress)(out->data, out->cap, frame.data, frame.len);
 	if (len == size)
 		return RK_OK;

@@ -11,7 +11,7 @@
 #define COMPRESS_ENCODING "zstd"
 
 /* RK_FAILED if libzstd cannot be loaded. */
-RK_CHECKED enum rk_code compress_load(struct rk_error *err);
+[[nodiscard]] enum rk_code compress_load(struct rk_error *err);
 
 /* Write `head` and `rest` as one frame to `out`, which must be empty. False,
  * and `out` stays empty, if that saves nothing. libzstd must be loaded. */
@@ -20,8 +20,8 @@ bool compress_body(struct slice head, struct slice rest, struct bytes *out);
 /* Write the content of `frame` to `out`, which must be empty, and stays so
  * after a failure. RK_USAGE: it is not one sound frame that states its size.
  * RK_REJECTED: that size is above `most`; nothing was allocated. */
-RK_CHECKED enum rk_code compress_expand(struct slice frame, size_t most,
-					struct bytes *out,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code compress_expand(struct slice frame, size_t most,
+					   struct bytes *out,
+					   struct rk_error *err);
 
 #endif /* NET_WIRE_COMPRESS_H */

@@ -25,7 +25,7 @@ static size_t
 bare_length(struct slice part)
 {
 	const uint8_t *end = memchr(part.data, ';', part.len);
-	size_t len = end != NULL ? (size_t)(end - part.data) : part.len;
+	size_t len = end != nullptr ? (size_t)(end - part.data) : part.len;
 
 	while (len > 0 &&
 	       (part.data[len - 1] == ' ' || part.data[len - 1] == '\t'))
@@ -61,7 +61,7 @@ field_is_json_lines(const char *value)
 	struct slice type;
 	size_t i;
 
-	if (value == NULL)
+	if (value == nullptr)
 		return false;
 	type = (struct slice){(const uint8_t *)value, strlen(value)};
 	type.len = bare_length(type);
@@ -80,7 +80,7 @@ field_is_ndjson(const char *value)
 {
 	static const char name[] = "application/x-ndjson";
 
-	return value != NULL && strncmp(value, name, sizeof name - 1) == 0;
+	return value != nullptr && strncmp(value, name, sizeof name - 1) == 0;
 }
 
 /* Read a quality such as `0`, `1` or `0.25`. An invalid one counts as 1. */
@@ -107,7 +107,7 @@ find_quality(struct slice part)
 	const uint8_t *end = part.data + part.len;
 	const uint8_t *p = part.data;
 
-	while ((p = memchr(p, ';', (size_t)(end - p))) != NULL) {
+	while ((p = memchr(p, ';', (size_t)(end - p))) != nullptr) {
 		p++;
 		while (p < end && (*p == ' ' || *p == '\t'))
 			p++;
@@ -135,12 +135,12 @@ find_precision(struct slice part, const char *type)
 static struct range
 find_range(const char *accept, const char *type)
 {
-	struct range best = {.precision = 0};
+	struct range best = {};
 	unsigned precision;
 	struct slice part;
 	size_t position = 0;
 
-	for (; accept != NULL; position++) {
+	for (; accept != nullptr; position++) {
 		accept = bytes_list_part(accept, &part);
 		precision = find_precision(part, type);
 		if (precision > best.precision)
@@ -167,7 +167,7 @@ field_prefers(const char *accept, const char *type, const char *other)
 {
 	struct range range, rival;
 
-	if (accept == NULL)
+	if (accept == nullptr)
 		return true;
 	range = find_range(accept, type);
 	rival = find_range(accept, other);
@@ -177,12 +177,12 @@ field_prefers(const char *accept, const char *type, const char *other)
 size_t
 field_choose_type(const char *accept, const char *const *types, size_t count)
 {
-	struct range best = {.precision = 0};
+	struct range best = {};
 	struct range range;
 	size_t chosen = 0;
 	size_t i;
 
-	for (i = 0; accept != NULL && i < count; i++) {
+	for (i = 0; accept != nullptr && i < count; i++) {
 		range = find_range(accept, types[i]);
 		if (is_better(&range, &best)) {
 			best = range;
@@ -256,7 +256,7 @@ field_has_tag(const char *tags, const char *tag, enum field_comparison how)
 {
 	struct slice part;
 
-	while (tags != NULL && next_tag(&tags, &part)) {
+	while (tags != nullptr && next_tag(&tags, &part)) {
 		if (cut_weak(&part) && how == FIELD_STRONG)
 			continue;
 		if (part.len == strlen(tag) &&

@@ -3,23 +3,22 @@
 #ifndef NET_WIRE_FIELDS_H
 #define NET_WIRE_FIELDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-/* Whether the media type `value` (may be NULL) is one of the names for JSON
+/* Whether the media type `value` (may be null) is one of the names for JSON
  * Lines. Case and parameters do not matter. */
 bool field_is_json_lines(const char *value);
 
 /* Whether the media type `value` is the usual name for JSON Lines. */
 bool field_is_ndjson(const char *value);
 
-/* Which of `count` types fits the header Accept best (may be NULL). The first
+/* Which of `count` types fits the header Accept best (may be null). The first
  * one if all fit equally, or none fits. */
 size_t field_choose_type(const char *accept, const char *const *types,
 			 size_t count);
 
-/* Whether the header Accept (may be NULL) allows `type`, and does not prefer
+/* Whether the header Accept (may be null) allows `type`, and does not prefer
  * `other`. */
 bool field_prefers(const char *accept, const char *type, const char *other);
 
@@ -32,7 +31,7 @@ enum field_comparison {
 /* Whether `value` is a list of at least one entity tag (8.8.3). `*` is not. */
 bool field_is_tag_list(const char *value);
 
-/* Whether `tags` (may be NULL) is `*` or a list that has `tag`, a strong tag
+/* Whether `tags` (may be null) is `*` or a list that has `tag`, a strong tag
  * with its quotes. */
 bool field_has_tag(const char *tags, const char *tag,
 		   enum field_comparison how);

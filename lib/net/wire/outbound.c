@@ -43,17 +43,17 @@
 
 /* ---- lanes ---- */
 
-/* NULL for a handle that libcurl has made for itself. */
+/* Null for a handle that libcurl has made for itself. */
 static struct transfer *
 transfer_of(CURL *easy)
 {
-	char *t = NULL;
+	char *t = nullptr;
 
 	curl_easy_getinfo(easy, CURLINFO_PRIVATE, &t);
 	return (void *)t;
 }
 
-/* libcurl calls this to have a socket watched. `known` is not NULL if the
+/* libcurl calls this to have a socket watched. `known` is not null if the
  * socket is watched already. An error result would end all transfers of the
  * lane, so a failure is only noted here. */
 static int
@@ -67,24 +67,24 @@ on_socket(CURL *easy, curl_socket_t fd, int what, void *user, void *known)
 				(what != CURL_POLL_IN ? POLLER_OUT : 0U);
 	bool ok;
 
-	if (t != NULL && (what != CURL_POLL_REMOVE || t->fd == fd))
+	if (t != nullptr && (what != CURL_POLL_REMOVE || t->fd == fd))
 		t->fd = what != CURL_POLL_REMOVE ? fd : -1;
 	if (what == CURL_POLL_REMOVE) {
-		lane->out->has_left_address |= t == NULL || !t->is_connected;
+		lane->out->has_left_address |= t == nullptr || !t->is_connected;
 		poller_remove(poller, fd);
-		curl_multi_assign(lane->multi, fd, NULL);
+		curl_multi_assign(lane->multi, fd, nullptr);
 		return 0;
 	}
-	if (t != NULL)
+	if (t != nullptr)
 		t->has_socket = true;
-	if (what == CURL_POLL_IN && t != NULL)
+	if (what == CURL_POLL_IN && t != nullptr)
 		t->is_in_handshake = !t->is_connected;
-	ok = known == NULL && poller_add(poller, fd, wanted, tag);
-	if (!ok && (known != NULL || errno == EEXIST))
+	ok = known == nullptr && poller_add(poller, fd, wanted, tag);
+	if (!ok && (known != nullptr || errno == EEXIST))
 		ok = poller_change(poller, fd, wanted, tag);
-	if (!ok && t != NULL)
+	if (!ok && t != nullptr)
 		t->is_unwatched = lane->out->has_faulty = true;
-	else if (ok && known == NULL)
+	else if (ok && known == nullptr)
 		curl_multi_assign(lane->multi, fd, lane);
 	return 0;
 }
@@ -105,7 +105,7 @@ outbound_lane_use_curl(struct outbound_lane *lane)
 {
 	CURLM *m = curl_multi_init();
 
-	assert(m != NULL); /* Out of memory aborts. */
+	assert(m != nullptr); /* Out of memory aborts. */
 	lane->multi = m;
 	MUST(curl_multi_setopt(m, CURLMOPT_SOCKETFUNCTION, on_socket));
 	MUST(curl_multi_setopt(m, CURLMOPT_SOCKETDATA, lane));
@@ -135,11 +135,11 @@ lane_new(struct outbound *out, unsigned number)
 static void
 lane_free(struct outbound_lane *lane)
 {
-	while (lane->links != NULL)
+	while (lane->links != nullptr)
 		link_free(lane->links);
-	while (lane->idle != NULL)
+	while (lane->idle != nullptr)
 		outbound_curl_free(lane->idle->owner);
-	if (lane->multi != NULL)
+	if (lane->multi != nullptr)
 		curl_multi_cleanup(lane->multi);
 	mem_free(lane);
 }
@@ -165,7 +165,7 @@ load_curl(struct rk_error *err)
 	bool has_gnutls;
 
 	/* libcurl reads it even then, and unsetenv() is not thread-safe. */
-	if (getauxval(AT_SECURE) != 0 && getenv("SSLKEYLOGFILE") != NULL)
+	if (getauxval(AT_SECURE) != 0 && getenv("SSLKEYLOGFILE") != nullptr)
 		return error_set(err, RK_FAILED,
 				 "a set-user-ID or set-group-ID program cannot "
 				 "run a member while SSLKEYLOGFILE is set");
@@ -174,8 +174,8 @@ load_curl(struct rk_error *err)
 	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
 		return error_set(err, RK_FAILED, "initialise libcurl");
 	version = curl_version_info(CURLVERSION_FIRST);
-	has_gnutls = version->ssl_version != NULL &&
-		     strstr(version->ssl_version, "GnuTLS") != NULL;
+	has_gnutls = version->ssl_version != nullptr &&
+		     strstr(version->ssl_version, "GnuTLS") != nullptr;
 	if (version->version_num >=
 	    (has_gnutls ? CURL_GNUTLS_LEAST : CURL_LEAST))
 		return RK_OK;
@@ -207,7 +207,7 @@ outbound_open_client(struct outbound **out, struct rk_error *err)
 enum rk_code
 outbound_open(struct outbound **out, struct rk_error *err)
 {
-	struct outbound *o = NULL;
+	struct outbound *o = nullptr;
 
 	if (outbound_open_client(&o, err) || load_curl(err)) {
 		outbound_close(o);
@@ -227,14 +227,14 @@ tls_close(struct outbound_tls *tls)
 	trust_unref(tls->trust);
 }
 
-/* Any transfer that has not ended; NULL: there is none. */
+/* Any transfer that has not ended; null: there is none. */
 static struct transfer *
 any_transfer(const struct outbound *out)
 {
 	struct transfer *t = out->transfers;
 	size_t i;
 
-	for (i = 0; t == NULL && i < out->lane_count; i++)
+	for (i = 0; t == nullptr && i < out->lane_count; i++)
 		t = out->lanes[i]->queued;
 	return t;
 }
@@ -245,10 +245,11 @@ outbound_close(struct outbound *out)
 	struct transfer *t;
 	size_t i;
 
-	if (out == NULL)
+	if (out == nullptr)
 		return;
-	while ((t = any_transfer(out)) != NULL || out->link_calls != NULL) {
-		if (out->link_calls != NULL)
+	while ((t = any_transfer(out)) != nullptr ||
+	       out->link_calls != nullptr) {
+		if (out->link_calls != nullptr)
 			outbound_cancel(&out->link_calls->base);
 		else
 			t->end(t, CURLE_ABORTED_BY_CALLBACK);
@@ -292,7 +293,7 @@ outbound_trust(const struct outbound *out)
 void
 outbound_use_token(struct outbound *out, const char *token)
 {
-	struct bytes header = {.data = NULL};
+	struct bytes header = {};
 
 	bytes_printf(&header, "Authorization: Bearer %s%c", token, '\0');
 	out->tls.token = (char *)header.data;
@@ -301,10 +302,10 @@ outbound_use_token(struct outbound *out, const char *token)
 void
 outbound_use_settings_of(struct outbound *out, const struct outbound *other)
 {
-	if (other->tls.trust != NULL)
+	if (other->tls.trust != nullptr)
 		outbound_use_trust(out, trust_ref(other->tls.trust));
 	out->tls.read_ms = other->tls.read_ms;
-	if (other->tls.token != NULL)
+	if (other->tls.token != nullptr)
 		out->tls.token = mem_strdup(other->tls.token);
 	out->may_relay = other->may_relay;
 	memcpy(out->relay, other->relay, sizeof out->relay);
@@ -329,7 +330,7 @@ outbound_renew_tls(struct outbound *out, struct tls_files *files)
 	out->tls.files_before = out->tls.files;
 	out->tls.files = *files;
 	out->tls.generation++;
-	*files = (struct tls_files){.authority = NULL};
+	*files = (struct tls_files){};
 }
 
 /* ---- the event loop ---- */
@@ -355,13 +356,13 @@ outbound_timeout_ms(struct outbound *out)
 	size_t i;
 
 	for (i = 0; i < out->lane_count; i++) {
-		if (out->lanes[i]->queued != NULL &&
+		if (out->lanes[i]->queued != nullptr &&
 		    out->lanes[i]->start_ms < due_ms)
 			due_ms = out->lanes[i]->start_ms;
 		if (out->lanes[i]->due_ms < due_ms)
 			due_ms = out->lanes[i]->due_ms;
 	}
-	for (c = out->link_calls; c != NULL; c = c->next) {
+	for (c = out->link_calls; c != nullptr; c = c->next) {
 		const uint64_t ms = c->base.transport->due_ms(c);
 
 		if (ms < due_ms)
@@ -387,8 +388,8 @@ on_event(struct outbound *out, const struct poller_event *ev, bool may_work)
 	int what = 0;
 	int running;
 
-	if (link_handle_event(lane, fd, ev->what) || lane->multi == NULL ||
-	    (!may_work && lane->links == NULL))
+	if (link_handle_event(lane, fd, ev->what) || lane->multi == nullptr ||
+	    (!may_work && lane->links == nullptr))
 		return false;
 	if ((ev->what & (POLLER_IN | POLLER_HUNG)) != 0)
 		what |= CURL_CSELECT_IN;
@@ -410,7 +411,7 @@ resume_connecting(struct outbound *out)
 	struct transfer *t;
 
 	out->has_left_address = false;
-	for (t = out->transfers; t != NULL; t = t->next) {
+	for (t = out->transfers; t != nullptr; t = t->next) {
 		if (t->is_connected || !t->is_added)
 			continue;
 		curl_easy_pause(t->easy, CURLPAUSE_RECV);
@@ -426,8 +427,8 @@ end_faulty(struct outbound *out)
 	struct transfer *t = out->transfers;
 
 	out->has_faulty = false;
-	while (t != NULL) {
-		if (!t->is_unwatched && t->refused == NULL) {
+	while (t != nullptr) {
+		if (!t->is_unwatched && t->refused == nullptr) {
 			t = t->next;
 			continue;
 		}
@@ -442,7 +443,7 @@ check_transfers(struct outbound *out, uint64_t now_ms)
 	struct transfer *t = out->transfers;
 
 	out->check_ms = 0;
-	while (t != NULL) {
+	while (t != nullptr) {
 		if (t->check_ms > now_ms) {
 			transfer_check_at(t, t->check_ms);
 		} else if (t->check_ms != 0 &&
@@ -462,9 +463,9 @@ end_completed(struct outbound_lane *lane)
 	CURLMsg *m;
 	int left;
 
-	if (lane->multi == NULL)
+	if (lane->multi == nullptr)
 		return;
-	while ((m = curl_multi_info_read(lane->multi, &left)) != NULL) {
+	while ((m = curl_multi_info_read(lane->multi, &left)) != nullptr) {
 		assert(m->msg == CURLMSG_DONE);
 		t = transfer_of(m->easy_handle);
 		t->end(t, m->data.result);
@@ -479,7 +480,7 @@ count_connecting(const struct outbound_lane *lane, uint64_t since_ms)
 	const struct transfer *t;
 	size_t count = 0;
 
-	for (t = lane->out->transfers; t != NULL; t = t->next)
+	for (t = lane->out->transfers; t != nullptr; t = t->next)
 		count += t->to->lane == lane && t->is_added &&
 			 !t->is_connected &&
 			 t->started_ms + CONNECTING_MS > since_ms;
@@ -496,7 +497,7 @@ start_queued(struct outbound_lane *lane, struct portion portion, bool is_behind)
 	struct transfer *t;
 	int running;
 
-	while ((t = lane->queued) != NULL && connecting < CONNECTING_MOST) {
+	while ((t = lane->queued) != nullptr && connecting < CONNECTING_MOST) {
 		outbound_curl_begin(t->owner);
 		lane->due_ms = NEVER;
 		curl_multi_socket_action(lane->multi, CURL_SOCKET_TIMEOUT, 0,
@@ -505,7 +506,7 @@ start_queued(struct outbound_lane *lane, struct portion portion, bool is_behind)
 		if (budget_portion_is_over(portion))
 			break;
 	}
-	lane->start_ms = t != NULL && connecting >= CONNECTING_MOST
+	lane->start_ms = t != nullptr && connecting >= CONNECTING_MOST
 				 ? clock_now_ms() + 1
 				 : 0;
 }
@@ -518,9 +519,9 @@ resume_held(struct outbound *out)
 	struct transfer *t, *next;
 
 	out->has_lookup_ended = false;
-	for (t = out->transfers; t != NULL; t = next) {
+	for (t = out->transfers; t != nullptr; t = next) {
 		next = t->next;
-		if (!t->is_added && t->refused == NULL)
+		if (!t->is_added && t->refused == nullptr)
 			transfer_queue(t);
 	}
 }
@@ -528,7 +529,7 @@ resume_held(struct outbound *out)
 void
 outbound_run(struct outbound *out)
 {
-	const struct portion portion = out->budget != NULL
+	const struct portion portion = out->budget != nullptr
 					       ? budget_portion(out->budget)
 					       : (struct portion){NEVER};
 	bool may_work = true;
@@ -549,7 +550,7 @@ outbound_run(struct outbound *out)
 	if (out->has_lookup_ended)
 		resume_held(out);
 	for (i = 0; i < out->lane_count; i++) {
-		if (out->lanes[i]->queued != NULL)
+		if (out->lanes[i]->queued != nullptr)
 			start_queued(out->lanes[i], portion, !may_work);
 	}
 	now_ms = clock_now_ms();

@@ -31,7 +31,7 @@ struct payload *payload_new_take(struct bytes *bytes);
 /* `part` must be within `whole`, and keeps a reference to it. */
 struct payload *payload_new_part(struct payload *whole, struct slice part);
 struct payload *payload_ref(struct payload *p);
-void payload_unref(struct payload *p); /* NULL is fine. */
+void payload_unref(struct payload *p); /* Null is fine. */
 struct slice payload_slice(const struct payload *p);
 
 enum outbound_outcome {
@@ -94,7 +94,7 @@ struct outbound_request {
 	 * Calls with different values use different connections. */
 	unsigned first_address;
 	/* The body is `head`, which is copied, and then `payload`, which may be
-	 * NULL. GET has no body. */
+	 * null. GET has no body. */
 	struct slice head;
 	struct payload *payload;
 	/* The server may have closed a kept connection before the request was
@@ -105,7 +105,7 @@ struct outbound_request {
 	 * Content-Length. `data` and outbound_reply_header() cannot be used. */
 	bool is_peer;
 	enum outbound_order order;  /* For `is_peer`. */
-	const char *const *headers; /* "Name: value", NULL-ended, copied. */
+	const char *const *headers; /* "Name: value", null-ended, copied. */
 	uint64_t deadline_ms;       /* Time from now; 0: none. */
 	/* Also time out if no byte moves for this long; 0: never. */
 	uint64_t stall_ms;
@@ -116,12 +116,12 @@ struct outbound_request {
 	void *user;
 	void (*done)(void *user, struct outbound_call *call,
 		     const struct outbound_reply *reply);
-	/* If not NULL, gets the pieces of a 2xx body as they come. Returns
+	/* If not null, gets the pieces of a 2xx body as they come. Returns
 	 * false to cancel the call. It may call no function of this header but
 	 * outbound_reply_header() and outbound_pause(). */
 	bool (*data)(void *user, struct outbound_call *call,
 		     struct slice piece);
-	/* If not NULL, gets each line of the reply's head, with its CR LF. It
+	/* If not null, gets each line of the reply's head, with its CR LF. It
 	 * may call no function of this header. Not for a client. */
 	void (*header)(void *user, struct slice line);
 };
@@ -130,8 +130,8 @@ struct outbound_request {
 
 /* RK_FAILED if libcurl cannot be loaded, or is too old. The thread must block
  * SIGPIPE, as a member's threads do: older versions let OpenSSL raise it. */
-RK_CHECKED enum rk_code outbound_open(struct outbound **out,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code outbound_open(struct outbound **out,
+					 struct rk_error *err);
 
 /* Encrypt all later calls. The files are moved. With `is_clear_allowed`, only
  * calls to hosts that ask for TLS are encrypted. */
@@ -159,10 +159,10 @@ bool outbound_is_narrow(const struct outbound *out, const char *url);
 
 /* ---- for a client ---- */
 
-RK_CHECKED enum rk_code outbound_open_client(struct outbound **out,
-					     struct rk_error *err);
+[[nodiscard]] enum rk_code outbound_open_client(struct outbound **out,
+						struct rk_error *err);
 
-/* The trust in use, which follows its files; NULL: none. */
+/* The trust in use, which follows its files; null: none. */
 const struct trust *outbound_trust(const struct outbound *out);
 
 /* Send this token, which is copied, with all later calls. */
@@ -181,7 +181,7 @@ void outbound_use_settings_of(struct outbound *out,
  * has only one of each family, as a single host does. */
 size_t outbound_address_count(struct outbound *out, const char *url);
 
-/* Close the idle connections to `url`; NULL: all. */
+/* Close the idle connections to `url`; null: all. */
 void outbound_close_idle(struct outbound *out, const char *url);
 
 /* Whether the process has used so many quarters of its descriptors. From three
@@ -200,7 +200,7 @@ bool outbound_has_moved(struct outbound *out, const char *url, int wait_ms);
  * earlier trust are not used again. */
 void outbound_use_trust(struct outbound *out, struct trust *trust);
 
-/* Cancels all calls; NULL is fine. */
+/* Cancels all calls; null is fine. */
 void outbound_close(struct outbound *out);
 
 int outbound_fd(const struct outbound *out);
@@ -251,7 +251,7 @@ outbound_late_text(enum cause cause)
  * follows. This asks the kernel. */
 uint64_t outbound_moved_ms(struct outbound_call *call);
 
-/* A header of the reply; only `done` and `data` may call this. NULL if it is
+/* A header of the reply; only `done` and `data` may call this. Null if it is
  * missing. */
 const char *outbound_reply_header(const struct outbound_call *call,
 				  const char *name);

@@ -36,19 +36,19 @@ call_body(const struct outbound_call *c, size_t at)
 {
 	struct slice rest = {.data = c->head.data, .len = c->head.len};
 
-	if (at >= c->head.len && c->payload != NULL) {
+	if (at >= c->head.len && c->payload != nullptr) {
 		rest = payload_slice(c->payload);
 		at -= c->head.len;
 	}
 	assert(at <= rest.len);
-	return (struct slice){.data = rest.len > 0 ? rest.data + at : NULL,
+	return (struct slice){.data = rest.len > 0 ? rest.data + at : nullptr,
 			      .len = rest.len - at};
 }
 
 bool
 call_take(struct outbound_call *c, int status, struct slice piece)
 {
-	if (c->data != NULL && status / 100 == 2) {
+	if (c->data != nullptr && status / 100 == 2) {
 		c->stopped = !c->data(c->user, c, piece);
 		return !c->stopped;
 	}

@@ -60,7 +60,7 @@ moved_ms(struct outbound_call *call)
 	struct curl_call *c = (struct curl_call *)call;
 	const struct transfer *t = &c->transfer;
 	/* Until it is connected, c->flow is that of an earlier connection. */
-	struct flow fresh = {.moved_ms = 0};
+	struct flow fresh = {};
 	const uint64_t ms =
 		flow_moved_ms(t->is_connected ? &c->flow : &fresh, t->fd);
 
@@ -224,7 +224,7 @@ on_send(void *user, char *to, char *from, int to_port, int from_port)
 	if (c->is_misdirected)
 		return CURL_PREREQFUNC_ABORT;
 	if (from_port != c->port)
-		c->flow = (struct flow){.moved_ms = 0};
+		c->flow = (struct flow){};
 	c->port = from_port;
 	c->was_held = c->is_asking = false;
 	flow_drained(&c->flow);
@@ -265,7 +265,7 @@ on_header(char *from, size_t size, size_t count, void *user)
 	const struct slice line = {(uint8_t *)from, size * count};
 	struct curl_call *c = user;
 
-	if (c->base.header != NULL)
+	if (c->base.header != nullptr)
 		c->base.header(c->base.user, line);
 	c->base.too_long = !http_reply_keep_line(&c->base.parsed, line);
 	return c->base.too_long ? 0 : line.len;
@@ -289,13 +289,13 @@ keep_for_reuse(struct curl_call *c)
 	struct outbound_call *b = &c->base;
 
 	curl_slist_free_all(c->headers);
-	c->headers = NULL;
+	c->headers = nullptr;
 	payload_unref(b->payload);
-	b->payload = NULL;
+	b->payload = nullptr;
 	b->to.url.len = b->head.len = b->reply.len = b->sent = 0;
 	http_reply_reset(&b->parsed);
 	b->was_sent = false;
-	b->to.host = NULL;
+	b->to.host = nullptr;
 	transfer_move(&c->transfer, &b->to.lane->idle);
 }
 
@@ -335,7 +335,7 @@ reason_of(const struct curl_call *c, enum outbound_outcome outcome,
 	  CURLcode result)
 {
 	if (outcome == OUTBOUND_DISTRUSTED || c->transfer.is_unwatched ||
-	    c->transfer.refused != NULL)
+	    c->transfer.refused != nullptr)
 		return c->transfer.why;
 	if (outcome == OUTBOUND_CANCELLED)
 		return "cancelled";
@@ -452,7 +452,7 @@ static void
 add_header(struct curl_call *c, const char *header)
 {
 	c->headers = curl_slist_append(c->headers, header);
-	assert(c->headers != NULL); /* Out of memory aborts. */
+	assert(c->headers != nullptr); /* Out of memory aborts. */
 }
 
 static void
@@ -462,7 +462,7 @@ prepare_headers(struct curl_call *c, const char *const *headers)
 
 	/* With Expect, a request with a body would need another round trip. */
 	add_header(c, "Expect:");
-	for (; headers != NULL && *headers != NULL; headers++) {
+	for (; headers != nullptr && *headers != nullptr; headers++) {
 		has_type |= strncasecmp(*headers, "Content-Type:", 13) == 0;
 		add_header(c, *headers);
 	}
@@ -475,12 +475,12 @@ prepare_headers(struct curl_call *c, const char *const *headers)
 static void
 prepare_body(struct curl_call *c, const struct outbound_request *request)
 {
-	struct slice rest = {.len = 0};
+	struct slice rest = {};
 	struct transfer *t = &c->transfer;
 	size_t len;
 
 	bytes_append(&c->base.head, request->head.data, request->head.len);
-	if (request->payload != NULL)
+	if (request->payload != nullptr)
 		rest = payload_slice(request->payload);
 	len = c->base.head.len + rest.len;
 	if (len <= SMALL_BODY_BYTES) {
@@ -490,9 +490,9 @@ prepare_body(struct curl_call *c, const struct outbound_request *request)
 			     len > 0 ? (char *)c->base.head.data : "");
 		return;
 	}
-	if (request->payload != NULL)
+	if (request->payload != nullptr)
 		c->base.payload = payload_ref(request->payload);
-	TRANSFER_SET(t, CURLOPT_POSTFIELDS, NULL);
+	TRANSFER_SET(t, CURLOPT_POSTFIELDS, nullptr);
 	TRANSFER_SET(t, CURLOPT_POST, 1L);
 	TRANSFER_SET(t, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)len);
 	TRANSFER_SET(t, CURLOPT_UPLOAD_BUFFERSIZE, UPLOAD_BUFFER_BYTES);
@@ -501,7 +501,7 @@ prepare_body(struct curl_call *c, const struct outbound_request *request)
 static void
 prepare_method(struct curl_call *c, const struct outbound_request *request)
 {
-	const char *custom = NULL;
+	const char *custom = nullptr;
 	struct transfer *t = &c->transfer;
 
 	if (strcmp(request->method, "HEAD") == 0) {
@@ -555,7 +555,7 @@ static struct outbound_call *
 start(struct outbound_lane *lane, const struct outbound_request *request)
 {
 	struct curl_call *c =
-		lane->idle != NULL ? lane->idle->owner : call_new(lane);
+		lane->idle != nullptr ? lane->idle->owner : call_new(lane);
 	struct bytes *url = &c->base.to.url;
 
 	call_init(&c->base, &outbound_curl_transport, lane, request);
@@ -567,7 +567,7 @@ start(struct outbound_lane *lane, const struct outbound_request *request)
 	c->has_pings = request->has_pings;
 	prepare_headers(c, request->headers);
 	prepare_method(c, request);
-	if (lane->out->budget != NULL)
+	if (lane->out->budget != nullptr)
 		transfer_queue(&c->transfer);
 	else
 		outbound_curl_begin(c);

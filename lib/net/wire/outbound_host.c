@@ -50,7 +50,7 @@ without_scheme(const char *url)
 {
 	const char *host = strstr(url, "://");
 
-	return host != NULL ? host + 3 : url;
+	return host != nullptr ? host + 3 : url;
 }
 
 const char *
@@ -66,14 +66,14 @@ length_of(const char *host)
 	return (int)strcspn(host, "/");
 }
 
-/* The host of the URL; NULL if there is no record of it. */
+/* The host of the URL; null if there is no record of it. */
 static struct outbound_host *
 find_url(const struct outbound *out, const char *url)
 {
 	const char *host = without_scheme(url), *known;
 	struct outbound_host *h;
 
-	for (h = out->hosts; h != NULL; h = h->next) {
+	for (h = out->hosts; h != nullptr; h = h->next) {
 		known = outbound_host(&h->url);
 		if (length_of(host) == length_of(known) &&
 		    strncmp(host, known, strlen(known)) == 0)
@@ -98,7 +98,7 @@ find_or_add(struct outbound *out, const char *url)
 	char text[LIMIT_URL_BYTES];
 	struct in_addr ignored;
 
-	if (h != NULL)
+	if (h != nullptr)
 		return h;
 	h = mem_alloc(1, sizeof *h);
 	bytes_printf(&h->url, "http://%.*s%c", length_of(host), host, '\0');
@@ -114,7 +114,7 @@ host_free_all(struct outbound *out)
 {
 	struct outbound_host *h;
 
-	while ((h = out->hosts) != NULL) {
+	while ((h = out->hosts) != nullptr) {
 		out->hosts = h->next;
 		names_leave(&h->name);
 		bytes_close(&h->url);
@@ -152,7 +152,7 @@ host_note_lookups(struct outbound *out)
 static bool
 has_joined(const struct outbound_host *h)
 {
-	return h != NULL && h->name.name != NULL;
+	return h != nullptr && h->name.name != nullptr;
 }
 
 /* Update h->name. False: the system lacks the resources for a lookup. */
@@ -179,9 +179,9 @@ void
 outbound_resolve(struct outbound *out, const char *url, bool is_again)
 {
 	struct outbound_host *h =
-		url_is_valid(url) ? find_or_add(out, url) : NULL;
+		url_is_valid(url) ? find_or_add(out, url) : nullptr;
 
-	if (h != NULL && h->has_name && update(out, h) &&
+	if (h != nullptr && h->has_name && update(out, h) &&
 	    (is_again || h->name.known.count == 0))
 		names_resolve(&h->name, is_again ? AGAIN_MS : AHEAD_AGAIN_MS);
 }
@@ -253,7 +253,7 @@ outbound_address_count(struct outbound *out, const char *url)
 	const struct outbound_host *h = find_url(out, url);
 	size_t v4 = 0, i;
 
-	for (i = 0; h != NULL && i < h->name.known.count; i++)
+	for (i = 0; h != nullptr && i < h->name.known.count; i++)
 		v4 += h->name.known.of[i].any.sa_family == AF_INET;
 	return v4 > 1 || i - v4 > 1 ? i : 1;
 }
@@ -268,7 +268,7 @@ host_address(const struct destination *to, size_t turn, union address *a)
 		return 0;
 	*a = known->of[turn % known->count];
 	*(a->any.sa_family == AF_INET ? &a->v4.sin_port : &a->v6.sin6_port) =
-		htons((uint16_t)strtoul(port, NULL, 10));
+		htons((uint16_t)strtoul(port, nullptr, 10));
 	return known->count;
 }
 
@@ -278,7 +278,7 @@ void
 host_use_addresses(struct transfer *t)
 {
 	const struct name_addresses *known = &t->to->host->name.known;
-	struct bytes entry = {.data = NULL};
+	struct bytes entry = {};
 	char text[INET6_ADDRSTRLEN];
 	const union address *a;
 	long scope = 0;
@@ -300,8 +300,8 @@ host_use_addresses(struct transfer *t)
 	}
 	if (entry.len > 0) {
 		bytes_append_char(&entry, '\0');
-		t->addresses = curl_slist_append(NULL, (char *)entry.data);
-		assert(t->addresses != NULL); /* Out of memory aborts. */
+		t->addresses = curl_slist_append(nullptr, (char *)entry.data);
+		assert(t->addresses != nullptr); /* Out of memory aborts. */
 	}
 	bytes_close(&entry);
 	TRANSFER_SET(t, CURLOPT_RESOLVE, t->addresses);
@@ -363,6 +363,6 @@ host_asks_for_tls(const struct transfer *t, int status, struct slice body)
 void
 host_forget_tls(const struct destination *to)
 {
-	if (to->host != NULL)
+	if (to->host != nullptr)
 		to->host->requires_tls = false;
 }

@@ -39,7 +39,7 @@ link_free(struct outbound_link *l)
 	struct outbound_lane *lane = l->to.lane;
 	struct outbound_link **at = &lane->links;
 
-	while (l->call != NULL)
+	while (l->call != nullptr)
 		link_call_unconnected(l->call, OUTBOUND_LOST);
 	while (*at != l)
 		at = &(*at)->next;
@@ -121,12 +121,12 @@ link_try_again(struct outbound_link *l)
 {
 	struct link_call *c = l->call, *next;
 
-	l->call = NULL;
+	l->call = nullptr;
 	link_free(l);
-	for (; c != NULL; c = next) {
+	for (; c != nullptr; c = next) {
 		next = c->behind;
-		c->behind = NULL;
-		c->link = NULL;
+		c->behind = nullptr;
+		c->link = nullptr;
 		link_call_assign(c);
 	}
 }
@@ -136,8 +136,8 @@ link_fail(struct outbound_link *l, const char *why)
 {
 	struct link_call *c = l->call;
 
-	if (c != NULL && (!l->is_reused || l->in.len > 0 ||
-			  c->has_reply_begun || c->base.once)) {
+	if (c != nullptr && (!l->is_reused || l->in.len > 0 ||
+			     c->has_reply_begun || c->base.once)) {
 		link_call_end(c, OUTBOUND_CUT, why);
 		link_free(l);
 	} else {
@@ -150,9 +150,9 @@ link_handle_event(struct outbound_lane *lane, int fd, uint32_t events)
 {
 	struct outbound_link *l = lane->links;
 
-	while (l != NULL && l->fd != fd)
+	while (l != nullptr && l->fd != fd)
 		l = l->next;
-	if (l == NULL)
+	if (l == nullptr)
 		return false;
 	l->flow.moved_ms = clock_now_ms();
 	/* If the server accepts no more, it may have answered already. */
@@ -169,7 +169,7 @@ void
 link_call_start(struct link_call *c, const struct outbound_request *request)
 {
 	struct outbound *out = c->base.to.lane->out;
-	struct slice rest = {.len = 0};
+	struct slice rest = {};
 	const char *const *header;
 
 	if (request->deadline_ms != 0)
@@ -177,9 +177,9 @@ link_call_start(struct link_call *c, const struct outbound_request *request)
 	if (c->base.stall_ms != 0)
 		c->stalled_ms = c->base.started_us / 1000 + c->base.stall_ms;
 	c->order = request->order;
-	if (request->payload != NULL)
+	if (request->payload != nullptr)
 		rest = payload_slice(request->payload);
-	for (header = request->headers; header != NULL && *header != NULL;
+	for (header = request->headers; header != nullptr && *header != nullptr;
 	     header++) {
 		bytes_append_text(&c->base.head, *header);
 		bytes_append_text(&c->base.head, "\r\n");
@@ -207,15 +207,16 @@ link_call_before(const struct link_call *c)
 	struct link_call *other = c->next;
 
 	if (c->order == OUTBOUND_ANY_ORDER)
-		return NULL;
-	while (other != NULL && (other->base.to.lane != to->lane ||
-				 strcmp((const char *)other->base.to.url.data,
-					(const char *)to->url.data) != 0))
+		return nullptr;
+	while (other != nullptr &&
+	       (other->base.to.lane != to->lane ||
+		strcmp((const char *)other->base.to.url.data,
+		       (const char *)to->url.data) != 0))
 		other = other->next;
 	return other;
 }
 
-/* The pointer to `c` among the calls of the link; NULL is after the last. */
+/* The pointer to `c` among the calls of the link; null is after the last. */
 static struct link_call **
 place_of(struct outbound_link *l, const struct link_call *c)
 {
@@ -231,14 +232,14 @@ link_call_assign(struct link_call *c)
 {
 	struct outbound_link *l = c->base.transport->find(c);
 
-	if (l == NULL)
+	if (l == nullptr)
 		return;
-	if (l->call == NULL) {
+	if (l->call == nullptr) {
 		flow_drained(&l->flow);
 		l->flow.moved_ms = c->base.started_us / 1000;
 		l->in.len = 0;
 	}
-	*place_of(l, NULL) = c;
+	*place_of(l, nullptr) = c;
 	c->link = l;
 	c->base.sent = 0;
 	c->base.transport->send(l);
@@ -249,14 +250,14 @@ link_call_end(struct link_call *c, enum outbound_outcome outcome,
 	      const char *why)
 {
 	c->result.outcome = outcome;
-	if (why != NULL && why != c->why)
+	if (why != nullptr && why != c->why)
 		snprintf(c->why, sizeof c->why, "%s", why);
-	c->result.why = why != NULL ? c->why : NULL;
+	c->result.why = why != nullptr ? c->why : nullptr;
 	c->result.elapsed_us = clock_now_us() - c->base.started_us;
-	if (c->link != NULL)
+	if (c->link != nullptr)
 		*place_of(c->link, c) = c->behind;
-	c->link = NULL;
-	c->behind = NULL;
+	c->link = nullptr;
+	c->behind = nullptr;
 	c->has_ended = true;
 }
 
@@ -284,7 +285,7 @@ abandon(struct link_call *c, enum outbound_outcome outcome, const char *why)
 	struct outbound_link *l = c->link;
 
 	link_call_end(c, outcome, why);
-	if (l != NULL)
+	if (l != nullptr)
 		c->base.transport->abandon(l, c);
 }
 
@@ -326,12 +327,12 @@ link_call_moved_ms(struct outbound_call *call)
 {
 	const struct link_call *c = (struct link_call *)call;
 	uint64_t moved_ms = call->started_us / 1000, ms;
-	const struct outbound_link *asked = NULL;
+	const struct outbound_link *asked = nullptr;
 
-	for (; c != NULL; c = link_call_before(c)) {
+	for (; c != nullptr; c = link_call_before(c)) {
 		struct outbound_link *l = c->link;
 
-		if (l == NULL || l == asked || !l->is_connected)
+		if (l == nullptr || l == asked || !l->is_connected)
 			continue;
 		asked = l;
 		ms = flow_moved_ms(&l->flow, l->fd);
@@ -357,11 +358,11 @@ link_call_due_ms(const struct link_call *c)
 
 	if (c->has_ended)
 		return 0;
-	if (c->link != NULL && c->link->call != c)
+	if (c->link != nullptr && c->link->call != c)
 		return UINT64_MAX;
 	if (c->stalled_ms != 0 && c->stalled_ms < due_ms)
 		due_ms = c->stalled_ms;
-	if (c->link != NULL && c->link->is_held &&
+	if (c->link != nullptr && c->link->is_held &&
 	    c->link->flow.due_ms < due_ms)
 		due_ms = c->link->flow.due_ms;
 	return due_ms;
@@ -374,7 +375,7 @@ link_call_advance(struct link_call *c, uint64_t now_ms)
 
 	if (has_expired || has_stalled(c, now_ms))
 		abandon_late(c);
-	else if (c->link == NULL)
+	else if (c->link == nullptr)
 		link_call_assign(c);
 	else if (c->link->is_held && c->link->flow.due_ms <= now_ms)
 		c->base.transport->send(c->link);
@@ -386,15 +387,15 @@ outbound_links_run(struct outbound *out)
 	const uint64_t now_ms = clock_now_ms();
 	struct link_call *c = out->link_calls, *before;
 
-	while (c != NULL) {
+	while (c != nullptr) {
 		/* The oldest call of a link decides for those behind it. */
-		if (!c->has_ended && (c->link == NULL || c->link->call == c))
+		if (!c->has_ended && (c->link == nullptr || c->link->call == c))
 			c->base.transport->advance(c, now_ms);
 		if (!c->has_ended) {
 			c = c->next;
 			continue;
 		}
-		while ((before = link_call_before(c)) != NULL &&
+		while ((before = link_call_before(c)) != nullptr &&
 		       before->has_ended)
 			c = before;
 		finish(c, &c->result);

@@ -16,7 +16,7 @@ struct outbound_link {
 	struct outbound_link *next;
 	int fd;                 /* -1: libcurl is connecting. */
 	uint64_t generation;    /* See struct outbound_tls. */
-	struct link_call *call; /* The oldest; may be NULL. */
+	struct link_call *call; /* The oldest; may be null. */
 	bool is_connected;
 	bool is_reused;  /* A reply has come on this connection before. */
 	bool is_blocked; /* The socket does not accept the rest for now. */
@@ -29,7 +29,7 @@ struct outbound_link {
 struct link_call {
 	struct outbound_call base;
 	struct link_call *next;     /* In out->link_calls. */
-	struct outbound_link *link; /* NULL: it waits for one, or has ended. */
+	struct outbound_link *link; /* Null: it waits for one, or has ended. */
 	struct link_call *behind;   /* The next call on that link. */
 	enum outbound_order order;
 	uint64_t stalled_ms;  /* When to check for a stall; 0: never. */
@@ -83,7 +83,7 @@ bool link_handle_event(struct outbound_lane *lane, int fd, uint32_t events);
 void link_call_start(struct link_call *c,
 		     const struct outbound_request *request);
 
-/* The call that `c` follows (enum outbound_order); NULL: none. */
+/* The call that `c` follows (enum outbound_order); null: none. */
 struct link_call *link_call_before(const struct link_call *c);
 
 /* False: the call waits for a lookup, or has ended as that has failed. */

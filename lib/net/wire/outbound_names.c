@@ -49,10 +49,10 @@ after_fork(void)
 	struct name_user *u;
 	struct name *n;
 
-	for (n = table; n != NULL; n = n->next) {
+	for (n = table; n != nullptr; n = n->next) {
 		n->is_resolving = false;
 		n->asked_ms = 0;
-		for (u = n->users; u != NULL; u = u->next)
+		for (u = n->users; u != nullptr; u = u->next)
 			u->fd = -1;
 	}
 	unlock();
@@ -69,7 +69,7 @@ free_if_unused(struct name *n)
 {
 	struct name **at = &table;
 
-	if (n->users != NULL || n->is_resolving)
+	if (n->users != nullptr || n->is_resolving)
 		return;
 	while (*at != n)
 		at = &(*at)->next;
@@ -123,7 +123,7 @@ end_lookup(struct name *n, const struct name_addresses *found)
 	}
 	n->is_resolving = false;
 	n->ended_count++;
-	for (u = n->users; u != NULL; u = u->next) {
+	for (u = n->users; u != nullptr; u = u->next) {
 		if (u->fd >= 0)
 			(void)eventfd_write(u->fd, 1);
 	}
@@ -135,7 +135,7 @@ is_localhost(const char *text)
 {
 	const char *dot = strrchr(text, '.');
 
-	return strcasecmp(dot != NULL ? dot + 1 : text, "localhost") == 0;
+	return strcasecmp(dot != nullptr ? dot + 1 : text, "localhost") == 0;
 }
 
 static void *
@@ -143,14 +143,14 @@ look_up(void *arg)
 {
 	const struct addrinfo hints = {.ai_flags = AI_NUMERICSERV,
 				       .ai_socktype = SOCK_STREAM};
-	struct name_addresses found = {.count = 0};
+	struct name_addresses found = {};
 	struct addrinfo *all, *a;
 	struct name *n = arg;
 
-	/* NULL stands for loopback. */
-	if (getaddrinfo(is_localhost(n->text) ? NULL : n->text, "0", &hints,
+	/* Null stands for loopback. */
+	if (getaddrinfo(is_localhost(n->text) ? nullptr : n->text, "0", &hints,
 			&all) == 0) {
-		for (a = all; a != NULL && found.count < LEN(found.of);
+		for (a = all; a != nullptr && found.count < LEN(found.of);
 		     a = a->ai_next)
 			memcpy(&found.of[found.count++], a->ai_addr,
 			       a->ai_addrlen);
@@ -160,7 +160,7 @@ look_up(void *arg)
 	end_lookup(n, &found);
 	free_if_unused(n);
 	unlock();
-	return NULL;
+	return nullptr;
 }
 
 void
@@ -201,9 +201,9 @@ names_join(struct name_user *u, const char *name, int fd)
 
 	pthread_once(&once, prepare_for_fork);
 	lock();
-	for (n = table; n != NULL && strcasecmp(n->text, name) != 0;)
+	for (n = table; n != nullptr && strcasecmp(n->text, name) != 0;)
 		n = n->next;
-	if (n == NULL) {
+	if (n == nullptr) {
 		n = mem_alloc(1, sizeof *n);
 		snprintf(n->text, sizeof n->text, "%s", name);
 		n->next = table;
@@ -221,7 +221,7 @@ names_leave(struct name_user *u)
 {
 	struct name_user **at;
 
-	if (u->name == NULL)
+	if (u->name == nullptr)
 		return;
 	lock();
 	for (at = &u->name->users; *at != u;)
@@ -229,7 +229,7 @@ names_leave(struct name_user *u)
 	*at = u->next;
 	free_if_unused(u->name);
 	unlock();
-	u->name = NULL;
+	u->name = nullptr;
 }
 
 void

@@ -12,7 +12,6 @@
 #define NET_WIRE_OUTBOUND_NAMES_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/un.h>
 
@@ -38,7 +37,7 @@ struct name_user {
 	uint64_t asked_ms;    /* When the last lookup began. */
 	bool is_resolving;
 	/* The rest is private. */
-	struct name *name; /* NULL: it has not joined. */
+	struct name *name; /* Null: it has not joined. */
 	struct name_user *next;
 	int fd;
 };

@@ -62,7 +62,7 @@ struct outbound_tls {
 	struct trust *trust; /* Of a member: only for its revocations. */
 	/* A client has these instead of the files and the flags. */
 	uint64_t read_ms; /* When its files were read. */
-	char *token;      /* A header; NULL: none. */
+	char *token;      /* A header; null: none. */
 };
 
 struct outbound {
@@ -76,7 +76,7 @@ struct outbound {
 	int lookups; /* An eventfd for names_join(); -1: not needed yet. */
 	bool has_lookup_ended; /* Calls that wait for one have work. */
 	struct outbound_tls tls;
-	const struct budget *budget; /* NULL: a run does all that it can. */
+	const struct budget *budget; /* Null: a run does all that it can. */
 	uint64_t check_ms; /* Not after that of any transfer; 0: never. */
 	bool is_client;
 	bool may_relay;
@@ -90,7 +90,7 @@ struct outbound_lane {
 	unsigned number;
 	unsigned connections; /* See struct outbound_request. */
 	uint64_t tag; /* For the poller: the lane's index, in the upper half. */
-	CURLM *multi; /* NULL before the first transfer. */
+	CURLM *multi; /* Null before the first transfer. */
 	uint64_t due_ms;         /* When libcurl wants to be called. */
 	struct transfer *queued; /* Calls that wait for the budget, in order. */
 	uint64_t start_ms;     /* They wait for others to connect until then. */
@@ -102,7 +102,7 @@ struct outbound_lane {
 struct destination {
 	struct outbound_lane *lane;
 	struct bytes url;           /* With a NUL. */
-	struct outbound_host *host; /* NULL before host_look_up(). */
+	struct outbound_host *host; /* Null before host_look_up(). */
 };
 
 struct outbound_lane *outbound_lane(struct outbound *out, unsigned number);
@@ -116,7 +116,7 @@ struct transfer {
 	void *owner; /* The call or the link that it is a part of. */
 	const struct destination *to; /* The owner's. */
 	struct transfer *next;
-	struct transfer **as_next; /* The pointer to it in its list, or NULL. */
+	struct transfer **as_next; /* The pointer to it in its list, or null. */
 	CURL *easy;
 	struct curl_slist *addresses; /* For CURLOPT_RESOLVE. */
 	/* libcurl is done, or the transfer is aborted. After a failure this
@@ -131,14 +131,14 @@ struct transfer {
 	bool is_connected;
 	bool is_added;        /* To the lane's multi handle. */
 	bool is_unwatched;    /* The poller cannot watch its socket. */
-	const char *refused;  /* An option that libcurl has refused; or NULL. */
+	const char *refused;  /* An option that libcurl has refused; or null. */
 	bool has_revocations; /* It began with a list of them. */
 	bool is_revoked;      /* See transfer_check_revoked(). */
 	char why[CURL_ERROR_SIZE];
 	enum cause cause; /* Set by transfer_explain(). */
 };
 
-/* Move `t` to the front of `list`; NULL: off its list. */
+/* Move `t` to the front of `list`; null: off its list. */
 void transfer_move(struct transfer *t, struct transfer **list);
 
 /* Create the handle. It speaks only HTTP, directly to the host, without
@@ -187,13 +187,13 @@ struct transport {
 	void (*cancel)(struct outbound_call *call);
 	uint64_t (*moved_ms)(struct outbound_call *call);
 
-	/* The rest is for outbound_link.h, and is NULL without links. */
+	/* The rest is for outbound_link.h, and is null without links. */
 
 	/* When `advance` has work for the call; UINT64_MAX: never. */
 	uint64_t (*due_ms)(const struct link_call *c);
 	/* End the call if it is late; otherwise connect or send, if it can. */
 	void (*advance)(struct link_call *c, uint64_t now_ms);
-	/* Find or open a link for `c`. NULL: the call has ended, or waits for a
+	/* Find or open a link for `c`. Null: the call has ended, or waits for a
 	 * later run. */
 	struct outbound_link *(*find)(struct link_call *c);
 	/* Send as much of the request as is possible now. This and the next two

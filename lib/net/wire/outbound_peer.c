@@ -127,7 +127,7 @@ company_of(const struct outbound_link *l)
 	size_t i;
 
 	for (i = 0; i < out->lane_count; i++) {
-		for (other = out->lanes[i]->links; other != NULL;
+		for (other = out->lanes[i]->links; other != nullptr;
 		     other = other->next) {
 			if (is_narrow(other, now_ms) &&
 			    strcmp((const char *)other->to.url.data,
@@ -146,7 +146,7 @@ outbound_is_narrow(const struct outbound *out, const char *url)
 	size_t i;
 
 	for (i = 0; i < out->lane_count; i++) {
-		for (l = out->lanes[i]->links; l != NULL; l = l->next) {
+		for (l = out->lanes[i]->links; l != nullptr; l = l->next) {
 			if (is_narrow(l, now_ms) &&
 			    strcmp((const char *)l->to.url.data, url) == 0)
 				return true;
@@ -205,13 +205,13 @@ send_some(struct outbound_link *l)
 	if (l->fd < 0)
 		return;
 	peer(l)->max_reply_bytes = c->base.max_reply_bytes;
-	if (l->call->base.payload != NULL)
+	if (l->call->base.payload != nullptr)
 		set_cork(l, true);
-	while (c != NULL && send_request(l, c))
+	while (c != nullptr && send_request(l, c))
 		c = c->behind;
-	if (l->call->base.payload != NULL)
+	if (l->call->base.payload != nullptr)
 		set_cork(l, false);
-	link_set_sending(l, c != NULL);
+	link_set_sending(l, c != nullptr);
 }
 
 static void
@@ -219,7 +219,7 @@ tell_head(struct link_call *c, struct slice head)
 {
 	const uint8_t *p = head.data, *end = p + head.len, *next;
 
-	for (; c->base.header != NULL && p < end; p = next) {
+	for (; c->base.header != nullptr && p < end; p = next) {
 		next = (const uint8_t *)memchr(p, '\n', (size_t)(end - p)) + 1;
 		c->base.header(c->base.user,
 			       (struct slice){p, (size_t)(next - p)});
@@ -245,12 +245,12 @@ deliver(struct outbound_link *l, size_t head_bytes)
 	bytes_append(&c->base.reply, body.data, body.len);
 	c->result.status = r->status;
 	c->result.date_ms =
-		date != NULL ? field_date_ms(date, strlen(date)) : 0;
+		date != nullptr ? field_date_ms(date, strlen(date)) : 0;
 	/* If the answer is an error, another member may have this address
 	 * now. */
 	c->base.may_have_moved = r->status != 200;
 	c->result.body = (struct slice){c->base.reply.data, c->base.reply.len};
-	link_call_end(c, OUTBOUND_OK, NULL);
+	link_call_end(c, OUTBOUND_OK, nullptr);
 	return true;
 }
 
@@ -261,15 +261,15 @@ finish(struct outbound_link *l, size_t head_bytes)
 	const struct http_reply *r = &peer(l)->reply;
 	/* The reply may come before the whole request was sent. */
 	const bool is_early =
-		l->call != NULL &&
+		l->call != nullptr &&
 		call_body(&l->call->base, l->call->base.sent).len > 0;
 
-	if (l->call != NULL && !deliver(l, head_bytes))
+	if (l->call != nullptr && !deliver(l, head_bytes))
 		return false;
 	peer(l)->late_until_ms = 0;
 	l->is_reused = true;
 	bytes_consume(&l->in, head_bytes + (size_t)r->length);
-	if (!r->closes && !is_early && (l->call != NULL || l->in.len == 0))
+	if (!r->closes && !is_early && (l->call != nullptr || l->in.len == 0))
 		return l->in.len > 0;
 	link_try_again(l);
 	return false;
@@ -284,7 +284,7 @@ peer_read_head(struct slice text, struct http_reply *r, size_t *head_bytes)
 	const uint8_t *end = memmem(text.data, text.len, "\r\n\r\n", 4);
 	struct slice piece;
 
-	if (end == NULL)
+	if (end == nullptr)
 		return text.len < REPLY_HEAD_BYTES ? PEER_HEAD_SHORT
 						   : PEER_HEAD_BAD;
 	text.len = *head_bytes = (size_t)(end - text.data) + 4;
@@ -338,7 +338,7 @@ receive_some(struct outbound_link *l)
 	} while (rc == CURLE_OK && n > 0 && !peer(l)->transfer.is_clear);
 	if (l->in.len == before && rc == CURLE_AGAIN)
 		return;
-	if (l->call == NULL && peer(l)->late_until_ms == 0)
+	if (l->call == nullptr && peer(l)->late_until_ms == 0)
 		link_free(l); /* Closed, or data without a request. */
 	else if (l->in.len == before)
 		link_fail(l, OUTBOUND_LOST);
@@ -364,7 +364,7 @@ on_connected(struct transfer *t, CURLcode result)
 		l->is_connected = t->is_connected = true;
 		if (l->fd >= 0 && link_watch(l)) {
 			/* Until its first use, libcurl may close it. */
-			if (c != NULL)
+			if (c != nullptr)
 				send_some(l);
 			else
 				receive_some(l);
@@ -375,7 +375,7 @@ on_connected(struct transfer *t, CURLcode result)
 		is_distrusted = transfer_explain(t, result);
 		why = t->why;
 	}
-	while ((c = l->call) != NULL) {
+	while ((c = l->call) != nullptr) {
 		c->base.may_have_moved = result != CURLE_OK;
 		c->result.cause = t->cause;
 		link_call_unconnected(c, why);
@@ -417,60 +417,61 @@ static struct outbound_link *
 pipeline_for(const struct link_call *c, uint64_t now_ms)
 {
 	const struct link_call *before = link_call_before(c);
-	struct outbound_link *l = before != NULL ? before->link : NULL;
+	struct outbound_link *l = before != nullptr ? before->link : nullptr;
 
-	if (l == NULL || !link_is_current(l))
-		return NULL;
+	if (l == nullptr || !link_is_current(l))
+		return nullptr;
 	if (c->order == OUTBOUND_SAVE_CONNECTIONS)
 		return l->fd >= 0 && company_of(l) == FLOW_SHARED &&
 				       outbound_is_narrow(
 					       l->to.lane->out,
 					       (const char *)l->to.url.data)
 			       ? l
-			       : NULL;
+			       : nullptr;
 	if (c->order == OUTBOUND_MUST_FOLLOW || l->fd < 0 || l->is_held ||
 	    (before->base.sent >= BULK_BYTES && l->flow.took_ms >= DISTANT_MS))
 		return l;
 	if (now_ms >= l->flow.narrow_until_ms)
-		return NULL;
+		return nullptr;
 	return l->is_blocked || l->call->base.sent > SHORT_BYTES ||
 			       before->base.sent > SHORT_BYTES
 		       ? l
-		       : NULL;
+		       : nullptr;
 }
 
-/* Whether `c` should rather use `l` than `other`, which may be NULL. */
+/* Whether `c` should rather use `l` than `other`, which may be null. */
 static bool
 is_better(const struct outbound_link *l, const struct outbound_link *other,
 	  const struct link_call *c)
 {
-	return other == NULL ||
-	       (c->base.payload != NULL && l->flow.window > other->flow.window);
+	return other == nullptr || (c->base.payload != nullptr &&
+				    l->flow.window > other->flow.window);
 }
 
 static bool
 is_idle(struct outbound_link *l)
 {
-	return l->call == NULL && l->fd >= 0 && peer(l)->late_until_ms == 0;
+	return l->call == nullptr && l->fd >= 0 && peer(l)->late_until_ms == 0;
 }
 
 /* Heartbeats that are late would open ever more links, whose handshakes make
  * them later. So beside a busy link they open one at a time, for all hosts.
- * NULL: the call waits. */
+ * Null: the call waits. */
 static struct outbound_link *
 open_another(const struct link_call *c, uint64_t now_ms)
 {
 	bool is_extra = false, has_extra = false;
 	struct outbound_link *l = c->base.to.lane->links;
 
-	for (; l != NULL && c->order == OUTBOUND_SAVE_CONNECTIONS;
+	for (; l != nullptr && c->order == OUTBOUND_SAVE_CONNECTIONS;
 	     l = l->next) {
-		is_extra |= l->fd >= 0 && l->call != NULL && link_is_for(l, c);
+		is_extra |=
+			l->fd >= 0 && l->call != nullptr && link_is_for(l, c);
 		has_extra |= l->fd < 0 && peer(l)->is_extra &&
 			     now_ms < peer(l)->begun_ms + CONNECT_AGAIN_MS;
 	}
 	if (is_extra && has_extra)
-		return NULL;
+		return nullptr;
 	l = link_new(c, CONNECT_MS);
 	peer(l)->is_extra = is_extra;
 	return l;
@@ -479,16 +480,16 @@ open_another(const struct link_call *c, uint64_t now_ms)
 static struct outbound_link *
 find(struct link_call *c)
 {
-	struct outbound_link *pending = NULL, *idle = NULL;
+	struct outbound_link *pending = nullptr, *idle = nullptr;
 	uint64_t now_ms = clock_now_ms();
 	struct outbound_link *l, *next;
 
 	if (!link_call_has_address(c))
-		return NULL;
+		return nullptr;
 	l = pipeline_for(c, now_ms);
-	if (l != NULL)
+	if (l != nullptr)
 		return l;
-	for (l = c->base.to.lane->links; l != NULL; l = next) {
+	for (l = c->base.to.lane->links; l != nullptr; l = next) {
 		next = l->next;
 		if (!link_is_for(l, c))
 			continue;
@@ -504,10 +505,10 @@ find(struct link_call *c)
 			 now_ms < peer(l)->begun_ms + CONNECT_AGAIN_MS)
 			pending = l;
 	}
-	l = idle != NULL ? idle : pending;
-	if (l == NULL)
+	l = idle != nullptr ? idle : pending;
+	if (l == nullptr)
 		return open_another(c, now_ms);
-	return l->call == NULL ? l : NULL;
+	return l->call == nullptr ? l : nullptr;
 }
 
 /* Open a link without a call, which tries all addresses of the host, unless
@@ -517,10 +518,10 @@ try_all_addresses(const struct link_call *c)
 {
 	struct outbound_link *l = c->base.to.lane->links;
 
-	while (l != NULL &&
+	while (l != nullptr &&
 	       (!peer(l)->tries_all || l->fd >= 0 || !link_is_for(l, c)))
 		l = l->next;
-	if (l == NULL)
+	if (l == nullptr)
 		peer(link_new(c, ROUND_MS))->tries_all = true;
 }
 
@@ -532,10 +533,10 @@ wait_for_late_reply(struct outbound_link *l, const struct link_call *c)
 	struct outbound_link *other = l->to.lane->links;
 	size_t count = 0;
 
-	for (; other != NULL; other = other->next)
+	for (; other != nullptr; other = other->next)
 		count += peer(other)->late_until_ms != 0 &&
 			 link_is_for(other, c);
-	if (l->fd < 0 || link_is_sending(l) || l->call != NULL ||
+	if (l->fd < 0 || link_is_sending(l) || l->call != nullptr ||
 	    count >= LATE_LINKS)
 		return false;
 	peer(l)->late_until_ms = clock_now_ms() + LATE_MS;
@@ -548,7 +549,7 @@ retire_idle(const struct link_call *c)
 {
 	struct outbound_link *l;
 
-	for (l = c->base.to.lane->links; l != NULL; l = l->next) {
+	for (l = c->base.to.lane->links; l != nullptr; l = l->next) {
 		if (is_idle(l) && link_is_for(l, c))
 			peer(l)->late_until_ms = clock_now_ms() + RETIRE_MS;
 	}
@@ -584,7 +585,7 @@ start(struct outbound_lane *lane, const struct outbound_request *request)
 	struct link_call *c = mem_alloc(1, sizeof *c);
 	struct bytes *head = &c->base.head;
 
-	assert(request->data == NULL);
+	assert(request->data == nullptr);
 	call_init(&c->base, &peer_transport, lane, request);
 	bytes_append(&c->base.to.url, request->url, strlen(request->url) + 1);
 	bytes_reserve(head, REQUEST_HEAD_BYTES + request->head.len);

@@ -9,7 +9,7 @@
 #include "net/wire/outbound_parts.h"
 
 /* Trust only the cluster's authority, not those of the system. Since version
- * 8.17 libcurl uses those if the path is NULL. This path can have no files
+ * 8.17 libcurl uses those if the path is null. This path can have no files
  * below it, and both OpenSSL and GnuTLS accept it as an empty directory. */
 #define NO_AUTHORITIES "/dev/null"
 
@@ -20,16 +20,16 @@
 void
 transfer_move(struct transfer *t, struct transfer **list)
 {
-	if (t->as_next != NULL) {
+	if (t->as_next != nullptr) {
 		*t->as_next = t->next;
-		if (t->next != NULL)
+		if (t->next != nullptr)
 			t->next->as_next = t->as_next;
 	}
 	t->as_next = list;
-	if (list == NULL)
+	if (list == nullptr)
 		return;
 	t->next = *list;
-	if (t->next != NULL)
+	if (t->next != nullptr)
 		t->next->as_next = &t->next;
 	*list = t;
 }
@@ -37,7 +37,7 @@ transfer_move(struct transfer *t, struct transfer **list)
 void
 transfer_require(struct transfer *t, CURLcode result, const char *option)
 {
-	if (result != CURLE_OK && t->refused == NULL)
+	if (result != CURLE_OK && t->refused == nullptr)
 		t->refused = option;
 }
 
@@ -56,8 +56,8 @@ transfer_init(struct transfer *t, void *owner, const struct destination *to,
 {
 	CURL *e = curl_easy_init();
 
-	assert(e != NULL); /* Out of memory aborts. */
-	if (to->lane->multi == NULL)
+	assert(e != nullptr); /* Out of memory aborts. */
+	if (to->lane->multi == nullptr)
 		outbound_lane_use_curl(to->lane);
 	*t = (struct transfer){.owner = owner, .to = to, .easy = e, .end = end};
 	TRANSFER_SET(t, CURLOPT_PRIVATE, t);
@@ -93,7 +93,7 @@ set_tls(struct transfer *t, const struct outbound_tls *tls)
 	TRANSFER_SET(t, CURLOPT_SSLKEY, f->key);
 	/* For transfer_check_revoked(). A resumed session has no certificate.
 	 */
-	t->has_revocations = tls->trust != NULL &&
+	t->has_revocations = tls->trust != nullptr &&
 			     trust_lists(tls->trust)->of[LIST_REVOKED].len > 0;
 	if (t->has_revocations) {
 		TRANSFER_SET(t, CURLOPT_CERTINFO, 1L);
@@ -106,13 +106,13 @@ static void
 get_chain(const struct transfer *t, struct bytes *pem)
 {
 	static const char label[] = "Cert:";
-	struct curl_certinfo *chain = NULL;
+	struct curl_certinfo *chain = nullptr;
 	const struct curl_slist *field;
 	int i;
 
 	curl_easy_getinfo(t->easy, CURLINFO_CERTINFO, &chain);
-	for (i = 0; chain != NULL && i < chain->num_of_certs; i++) {
-		for (field = chain->certinfo[i]; field != NULL;
+	for (i = 0; chain != nullptr && i < chain->num_of_certs; i++) {
+		for (field = chain->certinfo[i]; field != nullptr;
 		     field = field->next) {
 			if (strncmp(field->data, label, strlen(label)) == 0)
 				bytes_append_text(pem,
@@ -133,7 +133,7 @@ transfer_is_fresh(const struct transfer *t)
 bool
 transfer_check_revoked(struct transfer *t)
 {
-	struct bytes chain = {.data = NULL};
+	struct bytes chain = {};
 
 	if (t->is_clear || !t->has_revocations)
 		return true;
@@ -152,7 +152,7 @@ void
 transfer_set_url(struct transfer *t)
 {
 	const struct outbound_tls *tls = &t->to->lane->out->tls;
-	struct bytes url = {.data = NULL};
+	struct bytes url = {};
 
 	t->is_clear = !tls->is_on ||
 		      (tls->is_clear_allowed && !host_requires_tls(t->to));
@@ -188,7 +188,7 @@ void
 transfer_start(struct transfer *t)
 {
 	transfer_hold(t);
-	t->is_added = t->refused == NULL;
+	t->is_added = t->refused == nullptr;
 	if (t->is_added)
 		MUST(curl_multi_add_handle(t->to->lane->multi, t->easy));
 	else
@@ -200,7 +200,7 @@ transfer_queue(struct transfer *t)
 {
 	struct transfer **end = &t->to->lane->queued;
 
-	while (*end != NULL)
+	while (*end != nullptr)
 		end = &(*end)->next;
 	reset_state(t);
 	transfer_move(t, end);
@@ -220,12 +220,12 @@ transfer_check_at(struct transfer *t, uint64_t at_ms)
 void
 transfer_stop(struct transfer *t)
 {
-	transfer_move(t, NULL);
+	transfer_move(t, nullptr);
 	if (t->is_added)
 		curl_multi_remove_handle(t->to->lane->multi, t->easy);
 	t->is_added = false;
 	curl_slist_free_all(t->addresses);
-	t->addresses = NULL;
+	t->addresses = nullptr;
 }
 
 void
@@ -272,16 +272,16 @@ cause_of(CURLcode result, int number)
 bool
 transfer_explain(struct transfer *t, CURLcode result)
 {
-	const char *text = NULL;
+	const char *text = nullptr;
 	long number = 0;
 
 	curl_easy_getinfo(t->easy, CURLINFO_OS_ERRNO, &number);
 	if (t->is_revoked)
 		result = CURLE_PEER_FAILED_VERIFICATION;
-	t->cause = t->refused != NULL || t->is_unwatched
+	t->cause = t->refused != nullptr || t->is_unwatched
 			   ? CAUSE_OTHER
 			   : cause_of(result, (int)number);
-	if (t->refused != NULL)
+	if (t->refused != nullptr)
 		snprintf(t->why, sizeof t->why, "libcurl refuses %s",
 			 t->refused);
 	else if (t->is_unwatched)
@@ -296,7 +296,7 @@ transfer_explain(struct transfer *t, CURLcode result)
 		text = OUTBOUND_NO_TLS;
 	else if (t->why[0] == '\0')
 		text = curl_easy_strerror(result);
-	if (text != NULL)
+	if (text != nullptr)
 		snprintf(t->why, sizeof t->why, "%s", text);
 	if (result == CURLE_COULDNT_CONNECT)
 		t->why[0] = (char)tolower((unsigned char)t->why[0]);

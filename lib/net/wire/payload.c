@@ -12,7 +12,7 @@
 struct payload {
 	struct slice slice;
 	struct bytes bytes;    /* Its own memory, unless it has a `whole`. */
-	struct payload *whole; /* The payload of which it is a part; or NULL. */
+	struct payload *whole; /* The payload of which it is a part; or null. */
 	size_t users;
 };
 
@@ -52,7 +52,7 @@ static void *
 release(void *data)
 {
 	mem_free(data);
-	return NULL;
+	return nullptr;
 }
 
 /* Leave the bytes to a thread that frees them, if one can be started. */
@@ -64,14 +64,14 @@ close_soon(struct bytes *b)
 
 	if (thread_start(&thread, release, b->data, &ignored) == RK_OK) {
 		pthread_detach(thread);
-		*b = (struct bytes){.data = NULL};
+		*b = (struct bytes){};
 	}
 }
 
 void
 payload_unref(struct payload *p)
 {
-	if (p == NULL)
+	if (p == nullptr)
 		return;
 	assert(p->users > 0);
 	if (--p->users > 0)

@@ -19,77 +19,77 @@ struct problem {
 	bool is_retryable; /* The same request may succeed later. */
 	const char *slug;
 	const char *title;
-	const char *cause; /* NULL: none. */
+	const char *cause; /* Null: none. */
 };
 
 static const struct problem problems[] = {
 	[PROBLEM_BAD_REQUEST] = {400, RK_USAGE, false, "bad-request",
-				 "Bad request", NULL},
+				 "Bad request", nullptr},
 	[PROBLEM_NO_DATA] = {400, RK_USAGE, false, "bad-request", "Bad request",
 			     "data"},
 	[PROBLEM_UNAUTHORIZED] = {401, RK_DENIED, false, "unauthorized",
-				  "Unauthorized", NULL},
+				  "Unauthorized", nullptr},
 	[PROBLEM_WRONG_CLUSTER] = {403, RK_DENIED, false, "wrong-cluster",
-				   "Wrong cluster", NULL},
+				   "Wrong cluster", nullptr},
 	[PROBLEM_FORBIDDEN] = {403, RK_DENIED, false, "forbidden", "Forbidden",
-			       NULL},
+			       nullptr},
 	[PROBLEM_EXPIRED] = {403, RK_DENIED, false, "forbidden", "Forbidden",
 			     "expired"},
 	[PROBLEM_OTHER_KEYS] = {403, RK_DENIED, false, "other-keys",
-				"Limited to other keys", NULL},
+				"Limited to other keys", nullptr},
 	[PROBLEM_TLS_REQUIRED] = {403, RK_DENIED, false, "tls-required",
-				  "Only encrypted requests", NULL},
+				  "Only encrypted requests", nullptr},
 	[PROBLEM_REMOVED] = {403, RK_DENIED, false, "removed",
-			     "Removed from the cluster", NULL},
+			     "Removed from the cluster", nullptr},
 	[PROBLEM_WAS_REMOVED] = {403, RK_DENIED, false, "was-removed",
-				 "Removed meanwhile", NULL},
+				 "Removed meanwhile", nullptr},
 	[PROBLEM_REPLACED] = {403, RK_DENIED, false, "replaced",
-			      "Replaced by another incarnation", NULL},
+			      "Replaced by another incarnation", nullptr},
 	[PROBLEM_NOT_FOUND] = {404, RK_ABSENT, false, "not-found", "Not found",
-			       NULL},
+			       nullptr},
 	[PROBLEM_METHOD] = {405, RK_USAGE, false, "method-not-allowed",
-			    "Method not allowed", NULL},
+			    "Method not allowed", nullptr},
 	[PROBLEM_CONFLICT] = {409, RK_REJECTED, false, "conflict", "Conflict",
-			      NULL},
+			      nullptr},
 	[PROBLEM_CLONE] = {409, RK_REJECTED, false, "conflict", "Conflict",
 			   "clone"},
 	[PROBLEM_CONDITION] = {412, RK_REJECTED, false, "condition",
-			       "Condition does not hold", NULL},
+			       "Condition does not hold", nullptr},
 	[PROBLEM_TOO_LARGE] = {413, RK_REJECTED, false, "too-large",
-			       "Too large", NULL},
+			       "Too large", nullptr},
 	[PROBLEM_RANGE] = {416, RK_USAGE, false, "range",
-			   "Range not satisfiable", NULL},
+			   "Range not satisfiable", nullptr},
 	[PROBLEM_KEY_REUSED] = {422, RK_REJECTED, false, "key-reused",
-				"Idempotency key reused", NULL},
+				"Idempotency key reused", nullptr},
 	[PROBLEM_SESSION_EXPIRED] = {410, RK_REJECTED, false, "session-expired",
-				     "Session expired", NULL},
+				     "Session expired", nullptr},
 	[PROBLEM_FORGOTTEN] = {410, RK_ABSENT, false, "forgotten", "Forgotten",
-			       NULL},
-	[PROBLEM_ERASED] = {410, RK_ABSENT, false, "erased", "Erased", NULL},
-	[PROBLEM_BUSY] = {429, RK_REJECTED, true, "busy", "Busy", NULL},
+			       nullptr},
+	[PROBLEM_ERASED] = {410, RK_ABSENT, false, "erased", "Erased", nullptr},
+	[PROBLEM_BUSY] = {429, RK_REJECTED, true, "busy", "Busy", nullptr},
 	[PROBLEM_NO_LEADER] = {503, RK_NO_LEADER, true, "no-leader",
-			       "No leader", NULL},
+			       "No leader", nullptr},
 	[PROBLEM_SHUTTING_DOWN] = {503, RK_NO_LEADER, true, "shutting-down",
-				   "Shutting down", NULL},
+				   "Shutting down", nullptr},
 	[PROBLEM_HOPS] = {503, RK_NO_LEADER, true, "too-many-hops",
-			  "Forwarded twice", NULL},
+			  "Forwarded twice", nullptr},
 	/* Only with the same Idempotency-Key. */
 	[PROBLEM_OUTCOME_UNKNOWN] = {504, RK_UNKNOWN, true, "outcome-unknown",
-				     "Outcome unknown", NULL},
+				     "Outcome unknown", nullptr},
 	[PROBLEM_DISK_FULL] = {507, RK_REJECTED, true, "disk-full", "Disk full",
-			       NULL},
+			       nullptr},
 	[PROBLEM_HEAD_TOO_LARGE] = {431, RK_USAGE, false, "head-too-large",
-				    "Request head too large", NULL},
+				    "Request head too large", nullptr},
 	[PROBLEM_TARGET_TOO_LONG] = {414, RK_USAGE, false, "target-too-long",
-				     "Request target too long", NULL},
+				     "Request target too long", nullptr},
 	[PROBLEM_ENCODING] = {415, RK_USAGE, false, "content-encoding",
-			      "Content encoding not supported", NULL},
+			      "Content encoding not supported", nullptr},
 	[PROBLEM_HTTP_VERSION] = {505, RK_USAGE, false, "http-version",
-				  "HTTP version not supported", NULL},
+				  "HTTP version not supported", nullptr},
 	[PROBLEM_INTERNAL] = {500, RK_FAILED, false, "internal",
-			      "Internal error", NULL},
+			      "Internal error", nullptr},
 };
-_Static_assert(LEN(problems) == PROBLEM_INTERNAL + 1, "describe every kind");
+static_assert(LEN(problems) == PROBLEM_INTERNAL + 1, "describe every kind");
 
 static const struct problem *
 problem_of(enum problem_kind kind)
@@ -130,11 +130,11 @@ object_of(enum problem_kind kind, const char *detail, const char *leader,
 		object, "outcome",
 		json_text(p->code == RK_UNKNOWN ? "unknown" : "none"));
 	json_object_set_new(object, "retryable", json_boolean(p->is_retryable));
-	if (p->cause != NULL)
+	if (p->cause != nullptr)
 		json_object_set_new(object, "cause", json_text(p->cause));
-	if (leader != NULL)
+	if (leader != nullptr)
 		json_object_set_new(object, "leader", json_text(leader));
-	if (hint != NULL)
+	if (hint != nullptr)
 		json_object_set_new(object, "hint", json_text(hint));
 	return object;
 }
@@ -213,14 +213,14 @@ code_of_status(int status)
 	return status >= 400 ? RK_USAGE : RK_FAILED;
 }
 
-/* The slug in the object's type; NULL if the type is not one of ours. */
+/* The slug in the object's type; null if the type is not one of ours. */
 static const char *
 slug_of(const json_t *object)
 {
 	const char *type = json_optional_text(object, "type");
 	const size_t len = strlen(TYPE_PREFIX);
 
-	return strncmp(type, TYPE_PREFIX, len) == 0 ? type + len : NULL;
+	return strncmp(type, TYPE_PREFIX, len) == 0 ? type + len : nullptr;
 }
 
 static enum rk_code
@@ -231,7 +231,7 @@ code_of_problem(const json_t *object, int status)
 
 	if (strcmp(json_optional_text(object, "outcome"), "unknown") == 0)
 		return RK_UNKNOWN;
-	if (slug == NULL)
+	if (slug == nullptr)
 		return code_of_status(status);
 	for (i = 0; i < LEN(problems); i++) {
 		if (strcmp(slug, problems[i].slug) == 0)
@@ -244,15 +244,16 @@ code_of_problem(const json_t *object, int status)
 	return status == 507 ? RK_REJECTED : code_of_status(status);
 }
 
-/* Parse `body`. Returns NULL, which has no fields, if it is not JSON. */
+/* Parse `body`. Returns null, which has no fields, if it is not JSON. */
 static json_t *
 parse(struct slice body)
 {
 	struct rk_error ignored;
 	json_t *root;
 
-	return json_read(body, LIMIT_ADMIN_BODY_BYTES, &root, &ignored) ? NULL
-									: root;
+	return json_read(body, LIMIT_ADMIN_BODY_BYTES, &root, &ignored)
+		       ? nullptr
+		       : root;
 }
 
 void
@@ -270,11 +271,11 @@ problem_decode(int status, struct slice body, struct rk_error *err,
 		error_set(err, code, "%s", text);
 	else
 		error_set(err, code, "HTTP status %d%s", status,
-			  root != NULL
+			  root != nullptr
 				  ? ""
 				  : ", and the reply is not from a member");
 	error_hint(err, "%s", json_optional_text(root, "hint"));
-	if (leader != NULL)
+	if (leader != nullptr)
 		snprintf(leader, LIMIT_URL_BYTES, "%s",
 			 strlen(url) < LIMIT_URL_BYTES ? url : "");
 	json_decref(root);
@@ -297,7 +298,7 @@ bool
 problem_is_any(struct slice body)
 {
 	json_t *root = parse(body);
-	const bool is = slug_of(root) != NULL;
+	const bool is = slug_of(root) != nullptr;
 
 	json_decref(root);
 	return is;
@@ -310,8 +311,8 @@ problem_is(struct slice body, enum problem_kind kind)
 	const struct problem *const p = problem_of(kind);
 	const char *slug = slug_of(root);
 	const bool is =
-		slug != NULL && strcmp(slug, p->slug) == 0 &&
-		(p->cause == NULL ||
+		slug != nullptr && strcmp(slug, p->slug) == 0 &&
+		(p->cause == nullptr ||
 		 strcmp(json_optional_text(root, "cause"), p->cause) == 0);
 
 	json_decref(root);

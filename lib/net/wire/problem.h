@@ -56,7 +56,7 @@ int problem_status(enum problem_kind kind);
 const char *problem_slug(enum problem_kind kind);
 enum rk_code problem_code(enum problem_kind kind);
 
-/* Append the object. `leader` (a URL) and `hint` may be NULL. `outcome` is
+/* Append the object. `leader` (a URL) and `hint` may be null. `outcome` is
  * "unknown" for the status 504, else "none". */
 void problem_encode(struct bytes *out, enum problem_kind kind,
 		    const char *detail, const char *leader, const char *hint);
@@ -79,7 +79,7 @@ void problem_encode_entry(struct bytes *out, enum problem_kind kind,
 void problem_decode_entry(struct slice body, struct problem_entry *entry);
 
 /* Fill `err` from a server's error reply. If the body is not a problem object,
- * the HTTP status decides. `leader` is NULL, or has LIMIT_URL_BYTES and gets
+ * the HTTP status decides. `leader` is null, or has LIMIT_URL_BYTES and gets
  * the leader's URL or "". */
 void problem_decode(int status, struct slice body, struct rk_error *err,
 		    char *leader);

@@ -44,7 +44,7 @@ read_hash(const json_t *value, uint8_t hash[SECRET_HASH])
 		return false;
 	for (i = 0; i < SECRET_HASH; i++) {
 		memcpy(pair, text + 2 * i, 2);
-		hash[i] = (uint8_t)strtoul(pair, NULL, 16);
+		hash[i] = (uint8_t)strtoul(pair, nullptr, 16);
 	}
 	return true;
 }
@@ -67,7 +67,7 @@ signed_sum_add(struct chain_sum *s, struct slice text, const struct line *line,
 		secret_hash_bytes(text.data, text.len, own);
 		original = own;
 	}
-	if (original != NULL)
+	if (original != nullptr)
 		bytes_append(b, original, SECRET_HASH);
 	secret_hash_bytes(b->data, b->len, s->hash);
 }
@@ -79,7 +79,7 @@ signed_head_close(struct chain_head *h)
 {
 	mem_free(h->blocks);
 	mem_free(h->erased);
-	*h = (struct chain_head){.first = 0};
+	*h = (struct chain_head){};
 }
 
 static void
@@ -91,14 +91,14 @@ encode_hashes(const struct chain_head *h, struct bytes *out)
 	bytes_append_hex(out, h->previous, SECRET_HASH);
 	bytes_append_text(out, "\",\"blocks\":[");
 	for (i = 0; i < h->block_count; i++) {
-		json_put_open(out, NULL, '[');
+		json_put_open(out, nullptr, '[');
 		bytes_printf(out, "%" PRIu64 ",\"", h->blocks[i].last);
 		bytes_append_hex(out, h->blocks[i].hash, SECRET_HASH);
 		bytes_append_text(out, "\"]");
 	}
 	bytes_append_text(out, "],\"erased\":[");
 	for (i = 0; i < h->erased_count; i++)
-		json_put_u64(out, NULL, h->erased[i]);
+		json_put_u64(out, nullptr, h->erased[i]);
 	bytes_append_char(out, ']');
 }
 
@@ -106,7 +106,7 @@ enum rk_code
 signed_head_encode(const struct chain_head *h, const struct trust *t,
 		   struct bytes *out, struct rk_error *err)
 {
-	struct bytes pem = {0}, signature = {0};
+	struct bytes pem = {}, signature = {};
 	enum rk_code rc = signature_certificate(t, &pem, err);
 
 	bytes_append_char(out, '{');
@@ -166,7 +166,7 @@ split(struct slice data, struct bytes *signature, struct signed_data *s)
 	const uint8_t *at = memmem(data.data, data.len, SIGNATURE_FIELD, skip);
 	const uint8_t *end = data.data + data.len - strlen("\"}");
 
-	if (at == NULL || at + skip >= end ||
+	if (at == nullptr || at + skip >= end ||
 	    !bytes_decode_base64(signature, (const char *)at + skip,
 				 (size_t)(end - at) - skip))
 		return false;
@@ -179,9 +179,9 @@ enum rk_code
 signed_head_decode(struct slice data, struct slice authority,
 		   struct chain_head *h, struct rk_error *err)
 {
-	struct bytes signature = {0};
+	struct bytes signature = {};
 	struct signed_data s;
-	json_t *root = NULL;
+	json_t *root = nullptr;
 	uint64_t format;
 	enum rk_code rc;
 
@@ -204,7 +204,7 @@ const struct chain_erasure *
 signed_erasures_find(const struct chain_erasures *list, rk_index index)
 {
 	if (list->count == 0)
-		return NULL;
+		return nullptr;
 	return bsearch(&index, list->items, list->count, sizeof *list->items,
 		       compare_index);
 }
@@ -215,7 +215,7 @@ add_erasure(struct chain_erasures *list, const struct chain_erasure *e)
 {
 	size_t at = list->count;
 
-	if (signed_erasures_find(list, e->index) != NULL)
+	if (signed_erasures_find(list, e->index) != nullptr)
 		return;
 	list->items = mem_grow(list->items, &list->cap, ++list->count,
 			       sizeof *list->items);
@@ -230,9 +230,9 @@ signed_erasures_note(struct chain_erasures *list, const struct line *line)
 	struct chain_erasure e = {.record = line->index,
 				  .time_ms = line->time_ms};
 	const json_t *items, *originals;
-	struct bytes data = {0};
+	struct bytes data = {};
 	struct rk_error ignored;
-	json_t *root = NULL;
+	json_t *root = nullptr;
 	size_t i;
 
 	if (line->type != RK_ENTRY_CONFIGURATION)
@@ -240,7 +240,7 @@ signed_erasures_note(struct chain_erasures *list, const struct line *line)
 	line_decode_data(line, &data);
 	if (json_read((struct slice){data.data, data.len}, LIMIT_JSON_BYTES,
 		      &root, &ignored))
-		root = NULL;
+		root = nullptr;
 	items = json_object_get(root, ERASED_KEY);
 	originals = json_object_get(root, CHAIN_ORIGINALS_KEY);
 	for (i = 0; i < json_array_size(items); i++) {
@@ -275,7 +275,7 @@ signed_walk_begin(struct chain_walk *w, const struct chain_head *h,
 	return w->first;
 }
 
-/* Find the hash with which an erased line was signed; NULL: it had none. */
+/* Find the hash with which an erased line was signed; null: it had none. */
 static enum rk_code
 find_original(const struct chain_head *h, const struct line *line,
 	      const struct chain_erasures *erasures, const uint8_t **original,
@@ -284,12 +284,12 @@ find_original(const struct chain_head *h, const struct line *line,
 	const struct chain_erasure *e =
 		signed_erasures_find(erasures, line->index);
 	bool was_erased = bsearch(&line->index, h->erased, h->erased_count,
-				  sizeof *h->erased, compare_index) != NULL;
+				  sizeof *h->erased, compare_index) != nullptr;
 
 	/* The copy of an erased entry has no record of its own. */
-	if (was_erased && (e != NULL || line->was != 0))
+	if (was_erased && (e != nullptr || line->was != 0))
 		return RK_OK;
-	if (e == NULL || !e->has_original)
+	if (e == nullptr || !e->has_original)
 		return error_set(err, RK_CORRUPT,
 				 "entry %" PRIu64
 				 " was erased without a record",
@@ -304,7 +304,7 @@ signed_walk_step(struct chain_walk *w, struct slice text,
 		 struct rk_error *err)
 {
 	const struct chain_block *b = &w->head->blocks[w->block];
-	const uint8_t *original = NULL;
+	const uint8_t *original = nullptr;
 
 	if (line->type == RK_ENTRY_GONE &&
 	    find_original(w->head, line, erasures, &original, err))

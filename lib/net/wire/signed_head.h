@@ -60,7 +60,7 @@ struct chain_sum {
 };
 
 /* Add a line of a history. For an erased one, `original` is the hash of its
- * original form; NULL: it was erased before it was signed. */
+ * original form; null: it was erased before it was signed. */
 void signed_sum_add(struct chain_sum *s, struct slice text,
 		    const struct line *line, const uint8_t *original);
 
@@ -89,18 +89,18 @@ struct chain_head {
 void signed_head_close(struct chain_head *h);
 
 /* Sign `h`, and append it to the empty `out` as the data of its entry. */
-RK_CHECKED enum rk_code signed_head_encode(const struct chain_head *h,
-					   const struct trust *t,
-					   struct bytes *out,
-					   struct rk_error *err);
+[[nodiscard]] enum rk_code signed_head_encode(const struct chain_head *h,
+					      const struct trust *t,
+					      struct bytes *out,
+					      struct rk_error *err);
 
 /* Read the data of a head's entry into the empty `h`, which the caller closes
  * in any case. RK_CORRUPT if they are malformed; and the errors of
  * signature_verify(). */
-RK_CHECKED enum rk_code signed_head_decode(struct slice data,
-					   struct slice authority,
-					   struct chain_head *h,
-					   struct rk_error *err);
+[[nodiscard]] enum rk_code signed_head_decode(struct slice data,
+					      struct slice authority,
+					      struct chain_head *h,
+					      struct rk_error *err);
 
 /* ---- the records of erasures ---- */
 
@@ -144,10 +144,9 @@ rk_index signed_walk_begin(struct chain_walk *w, const struct chain_head *h,
 
 /* Take the next line. RK_CORRUPT if it ends a block that has another hash, or
  * is erased without a record in `erasures`. */
-RK_CHECKED enum rk_code signed_walk_step(struct chain_walk *w,
-					 struct slice text,
-					 const struct line *line,
-					 const struct chain_erasures *erasures,
-					 struct rk_error *err);
+[[nodiscard]] enum rk_code
+signed_walk_step(struct chain_walk *w, struct slice text,
+		 const struct line *line, const struct chain_erasures *erasures,
+		 struct rk_error *err);
 
 #endif /* NET_WIRE_SIGNED_HEAD_H */

@@ -70,7 +70,7 @@ has_checksum(const struct bytes *line)
 	const uint8_t *key = memmem(end - len, len, CRC_KEY, strlen(CRC_KEY));
 	char text[TEXT_BYTES];
 
-	if (key == NULL)
+	if (key == nullptr)
 		return false;
 	snprintf(text, sizeof text, CRC_KEY "%" PRIu32 "}\n",
 		 crc32c(0, line->data, (size_t)(key - line->data)));
@@ -84,10 +84,10 @@ parse_header(const struct bytes *line, json_t **root, struct rk_error *err)
 {
 	const uint8_t *end = memmem(line->data, line->len, SESSIONS_KEY,
 				    strlen(SESSIONS_KEY));
-	struct bytes text = {0};
+	struct bytes text = {};
 	enum rk_code rc;
 
-	if (end == NULL || !has_checksum(line))
+	if (end == nullptr || !has_checksum(line))
 		return RK_CORRUPT;
 	bytes_append(&text, line->data, (size_t)(end - line->data));
 	bytes_append_char(&text, '}');
@@ -101,7 +101,7 @@ static enum rk_code
 check_header(struct snapshot_check *c, struct rk_error *err)
 {
 	enum rk_code rc = RK_OK;
-	json_t *root = NULL;
+	json_t *root = nullptr;
 	rk_index last;
 
 	if (parse_header(&c->line, &root, err) ||
@@ -147,14 +147,14 @@ static enum rk_code
 add_header(struct snapshot_check *c, struct slice *data, struct rk_error *err)
 {
 	const uint8_t *newline = memchr(data->data, '\n', data->len);
-	size_t len = newline != NULL ? (size_t)(newline + 1 - data->data)
-				     : data->len;
+	size_t len = newline != nullptr ? (size_t)(newline + 1 - data->data)
+					: data->len;
 
 	if (c->line.len + len > LIMIT_SNAPSHOT_HEAD_BYTES)
 		return damaged(err, "has no header");
 	bytes_append(&c->line, data->data, len);
 	*data = (struct slice){data->data + len, data->len - len};
-	if (newline == NULL)
+	if (newline == nullptr)
 		return RK_OK;
 	if (check_header(c, err) || pass(c, c->line.data, c->line.len, err))
 		return err->code;

@@ -31,14 +31,14 @@ void snapshot_check_close(struct snapshot_check *c);
 /* Take the next bytes. RK_CORRUPT: they are not those of a snapshot. RK_ABSENT:
  * the snapshot is too old or incomplete, and nothing was passed on. RK_FAILED:
  * `pass` returned false. */
-RK_CHECKED enum rk_code snapshot_check_add(struct snapshot_check *c,
-					   struct slice data,
-					   struct rk_error *err);
+[[nodiscard]] enum rk_code snapshot_check_add(struct snapshot_check *c,
+					      struct slice data,
+					      struct rk_error *err);
 
 /* There are no more bytes. RK_OK if the size and all checksums are right;
  * otherwise RK_CORRUPT. RK_FAILED: `pass` returned false. */
-RK_CHECKED enum rk_code snapshot_check_end(struct snapshot_check *c,
-					   struct rk_error *err);
+[[nodiscard]] enum rk_code snapshot_check_end(struct snapshot_check *c,
+					      struct rk_error *err);
 
 /* RK_CORRUPT if a snapshot that begins with the entry `first` is incomplete:
  * its configuration still keeps the entries from `kept` on.
@@ -46,12 +46,12 @@ RK_CHECKED enum rk_code snapshot_check_end(struct snapshot_check *c,
  * When entries are forgotten, an older snapshot loses them, too. But it may end
  * before the copies of those that stay, such as the newest entries of keys. So
  * it is of use only to its own member, whose log has the rest. */
-RK_CHECKED enum rk_code snapshot_check_beginning(rk_index first, rk_index kept,
-						 struct rk_error *err);
+[[nodiscard]] enum rk_code
+snapshot_check_beginning(rk_index first, rk_index kept, struct rk_error *err);
 /* Like snapshot_check_beginning(), with `kept` from `members`, a configuration
  * as in codec_members.h. */
-RK_CHECKED enum rk_code snapshot_check_complete(rk_index first,
-						const struct bytes *members,
-						struct rk_error *err);
+[[nodiscard]] enum rk_code snapshot_check_complete(rk_index first,
+						   const struct bytes *members,
+						   struct rk_error *err);
 
 #endif /* NET_WIRE_SNAPSHOT_CHECK_H */

@@ -4,7 +4,6 @@
 #ifndef HTTP_CASES_H
 #define HTTP_CASES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The bytes are sent as they are. */

@@ -40,7 +40,7 @@ report(struct abuse *a, bool ok, const char *name, const struct knock *k)
 	a->count++;
 	a->failures += !ok;
 	printf("%sok %u - %s\n", ok ? "" : "not ", a->count, name);
-	if (!ok && k != NULL)
+	if (!ok && k != nullptr)
 		printf("# %s, after: %.300s\n",
 		       k->is_closed ? "closed" : "open",
 		       (const char *)k->got.data);
@@ -64,8 +64,9 @@ is_explained(const struct knock *k)
 {
 	const char *text = (const char *)k->got.data;
 
-	return knock_status(k) < 400 || strstr(text, "problem+json") == NULL ||
-	       strstr(text, "\"outcome\":\"none\"") != NULL;
+	return knock_status(k) < 400 ||
+	       strstr(text, "problem+json") == nullptr ||
+	       strstr(text, "\"outcome\":\"none\"") != nullptr;
 }
 
 static void
@@ -88,7 +89,7 @@ try_raw(struct abuse *a, const struct http_raw *c)
 static void
 try_flood(struct abuse *a, const struct http_flood *c)
 {
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	struct knock k;
 
 	bytes_append_text(&text, c->before);
@@ -113,7 +114,7 @@ put_message(struct bytes *out, const char *text, const char *cluster)
 	int from = 2;
 	int to = 1;
 
-	if (at == NULL) {
+	if (at == nullptr) {
 		bytes_append_text(out, text);
 		return;
 	}
@@ -133,17 +134,17 @@ put_message(struct bytes *out, const char *text, const char *cluster)
 static void
 try_body(struct abuse *a, const struct host *h, const struct http_body *c)
 {
-	struct bytes text = {.data = NULL};
-	struct bytes body = {.data = NULL};
+	struct bytes text = {};
+	struct bytes body = {};
 	struct knock k;
 
-	if (c->body != NULL && c->len > 0)
+	if (c->body != nullptr && c->len > 0)
 		bytes_append(&body, c->body, c->len);
-	else if (c->body != NULL)
+	else if (c->body != nullptr)
 		put_message(&body, c->body, a->cluster);
 	bytes_printf(&text, "%s HTTP/1.1\r\n" CLIENT_HEAD "%s", c->target,
 		     c->header);
-	if (c->body != NULL)
+	if (c->body != nullptr)
 		bytes_printf(&text, "Content-Length: %zu\r\n", body.len);
 	bytes_append_text(&text, "\r\n");
 	bytes_append(&text, body.data, body.len);
@@ -215,8 +216,8 @@ drip_start(const struct host *h, const struct drip *d)
 static void
 try_many_keys(struct abuse *a)
 {
-	struct bytes body = {.data = NULL};
-	struct bytes text = {.data = NULL};
+	struct bytes body = {};
+	struct bytes text = {};
 	uint64_t before_ms = host_cpu_ms(&a->leader);
 	struct knock k;
 	int i;
@@ -257,7 +258,7 @@ try_stalled_reader(struct abuse *a)
 		(void)!send(k.fd, ask, sizeof ask - 1,
 			    MSG_NOSIGNAL | MSG_DONTWAIT);
 	report(a, serves(&a->leader), "a reader that never reads holds up none",
-	       NULL);
+	       nullptr);
 	knock_close(&k);
 }
 
@@ -292,7 +293,7 @@ try_reset(struct abuse *a)
 		knock_close(&k);
 	}
 	report(a, serves(&a->leader), "200 connections that are reset are none",
-	       NULL);
+	       nullptr);
 }
 
 /* A member that may open few files refuses some of a flood, and is there for
@@ -313,10 +314,10 @@ try_connection_flood(struct abuse *a)
 	for (i = 0; i < LEN(flood); i++)
 		knock_close(&flood[i]);
 	report(a, serves(&few), "300 connections to 128 descriptors pass by",
-	       NULL);
+	       nullptr);
 	body = knock_get(&few, "/v1/status");
-	report(a, strstr((const char *)body.data, "\"disk\":\"ok\"") != NULL,
-	       "... and the disk has had the ones that it needs", NULL);
+	report(a, strstr((const char *)body.data, "\"disk\":\"ok\"") != nullptr,
+	       "... and the disk has had the ones that it needs", nullptr);
 	bytes_close(&body);
 	host_stop(&few);
 }
@@ -350,7 +351,7 @@ try_shutdown(struct abuse *a)
 	report(a,
 	       waitpid(a->leader.pid, &status, 0) == a->leader.pid &&
 		       WIFEXITED(status) && WEXITSTATUS(status) == 0,
-	       "after all of that it ends in order", NULL);
+	       "after all of that it ends in order", nullptr);
 	knock_close(&reader);
 	knock_close(&half);
 }
@@ -363,7 +364,7 @@ check_leader(struct abuse *a)
 	struct bytes log = knock_get(&a->leader, "/v1/log?raw");
 	bool ok = strcmp((const char *)log.data, "fine\nfine\nfine\n") == 0;
 
-	report(a, ok, "nothing was smuggled into the log", NULL);
+	report(a, ok, "nothing was smuggled into the log", nullptr);
 	if (!ok)
 		printf("# the log has: %.200s\n", (const char *)log.data);
 	bytes_close(&log);
@@ -376,10 +377,11 @@ check_follower(struct abuse *a)
 	const char *text = (const char *)body.data;
 
 	report(a,
-	       strstr(text, "\"term\":1,") != NULL &&
-		       strstr(text, "\"last\":0,") != NULL &&
-		       strstr(text, "\"commit\":0,") != NULL,
-	       "no forged message has changed term, log or commit index", NULL);
+	       strstr(text, "\"term\":1,") != nullptr &&
+		       strstr(text, "\"last\":0,") != nullptr &&
+		       strstr(text, "\"commit\":0,") != nullptr,
+	       "no forged message has changed term, log or commit index",
+	       nullptr);
 	bytes_close(&body);
 }
 
@@ -390,7 +392,7 @@ learn_cluster(struct abuse *a)
 	struct bytes body = knock_get(&a->follower, "/v1/status");
 	const char *at = strstr((const char *)body.data, key);
 
-	assert(at != NULL);
+	assert(at != nullptr);
 	snprintf(a->cluster, sizeof a->cluster, "%s", at + strlen(key));
 	bytes_close(&body);
 }
@@ -423,7 +425,7 @@ run_tables(struct abuse *a)
 int
 main(void)
 {
-	struct abuse a = {.count = 0};
+	struct abuse a = {};
 	pid_t dripping[LEN(drips)];
 	uint64_t began_ms = knock_now_ms();
 	int status;
@@ -437,7 +439,7 @@ main(void)
 	learn_cluster(&a);
 	while (!leads(&a.leader) &&
 	       knock_now_ms() - began_ms < KNOCK_PATIENCE_MS)
-		poll(NULL, 0, 20);
+		poll(nullptr, 0, 20);
 	run_tables(&a);
 	try_many_keys(&a);
 	try_stalled_reader(&a);
@@ -449,7 +451,7 @@ main(void)
 	for (i = 0; i < LEN(drips); i++) {
 		status = 1;
 		waitpid(dripping[i], &status, 0);
-		report(&a, status == 0, drips[i].name, NULL);
+		report(&a, status == 0, drips[i].name, nullptr);
 	}
 	try_shutdown(&a);
 	host_stop(&a.leader);

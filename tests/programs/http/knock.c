@@ -36,16 +36,16 @@ run_node(const struct host *h, bool of_three, unsigned descriptors, int ready)
 	if (descriptors > 0)
 		setrlimit(RLIMIT_NOFILE, &limit);
 	snprintf(path, sizeof path, "%s/raft-node",
-		 bin != NULL ? bin : "build/plain/bin");
+		 bin != nullptr ? bin : "build/plain/bin");
 	snprintf(fd, sizeof fd, "--ready-fd=%d", ready);
 	snprintf(listen, sizeof listen, "--listen=127.0.0.1:%u", h->port);
 	snprintf(cluster, sizeof cluster,
 		 "--cluster=1=127.0.0.1:%u,2=127.0.0.1:8,3=127.0.0.1:9",
 		 h->port);
-	if (freopen("/dev/null", "w", stderr) == NULL)
+	if (freopen("/dev/null", "w", stderr) == nullptr)
 		_exit(1);
 	execl(path, "raft-node", "serve", "-D", h->dir, "--id=1", "--sync=off",
-	      listen, fd, of_three ? cluster : "--quiet", (char *)NULL);
+	      listen, fd, of_three ? cluster : "--quiet", (char *)nullptr);
 	_exit(1);
 }
 
@@ -73,7 +73,7 @@ host_start(struct host *h, bool of_three, unsigned descriptors)
 	ssize_t n;
 
 	snprintf(h->dir, sizeof h->dir, "/tmp/http-XXXXXX");
-	assert(mkdtemp(h->dir) != NULL);
+	assert(mkdtemp(h->dir) != nullptr);
 	assert(pipe(ends) == 0);
 	h->port = free_port();
 	h->pid = fork();
@@ -105,7 +105,7 @@ void
 host_stop(struct host *h)
 {
 	kill(h->pid, SIGKILL);
-	waitpid(h->pid, NULL, 0);
+	waitpid(h->pid, nullptr, 0);
 	nftw(h->dir, remove_one, 16, FTW_DEPTH | FTW_PHYS);
 }
 
@@ -176,7 +176,7 @@ final_reply(const struct knock *k)
 
 	while (strncmp(text, "HTTP/1.1 100", 12) == 0) {
 		end = strstr(text, "\r\n\r\n");
-		if (end == NULL)
+		if (end == nullptr)
 			return "";
 		text = end + 4;
 	}
@@ -189,7 +189,7 @@ knock_status(const struct knock *k)
 	const char *text = final_reply(k);
 
 	return strncmp(text, "HTTP/1.1 ", 9) == 0
-		       ? (int)strtol(text + 9, NULL, 10)
+		       ? (int)strtol(text + 9, nullptr, 10)
 		       : 0;
 }
 
@@ -201,11 +201,11 @@ is_whole(const struct knock *k)
 	const char *length = strcasestr(text, "\r\nContent-Length: ");
 	const char *end = strstr(text, "\r\n\r\n");
 
-	if (end == NULL)
+	if (end == nullptr)
 		return false;
-	if (length == NULL || length > end)
+	if (length == nullptr || length > end)
 		return true;
-	return strlen(end + 4) >= strtoul(length + 18, NULL, 10);
+	return strlen(end + 4) >= strtoul(length + 18, nullptr, 10);
 }
 
 /* Take what comes. With `quiet_ms` not 0, a whole reply that so long nothing
@@ -249,8 +249,8 @@ knock_wait_closed(struct knock *k, uint64_t ms)
 struct bytes
 knock_get(const struct host *h, const char *target)
 {
-	struct bytes text = {.data = NULL};
-	struct bytes body = {.data = NULL};
+	struct bytes text = {};
+	struct bytes body = {};
 	struct knock k;
 	const char *end;
 
@@ -260,7 +260,7 @@ knock_get(const struct host *h, const char *target)
 	knock_send(&k, text.data, text.len);
 	knock_wait(&k, KNOCK_PATIENCE_MS);
 	end = strstr((const char *)k.got.data, "\r\n\r\n");
-	bytes_append_text(&body, end != NULL ? end + 4 : "");
+	bytes_append_text(&body, end != nullptr ? end + 4 : "");
 	bytes_append_char(&body, '\0');
 	knock_close(&k);
 	bytes_close(&text);

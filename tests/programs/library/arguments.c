@@ -14,7 +14,7 @@
 
 #define HOLDS(is_true) (fork() == 0 ? end_row(is_true) : await_row(#is_true))
 #define FAILS(call, code, part)                                                \
-	HOLDS((call) == (code) && strstr(err.text, part) != NULL)
+	HOLDS((call) == (code) && strstr(err.text, part) != nullptr)
 
 static struct rk_error err;
 static struct rk_client *c;
@@ -84,8 +84,8 @@ append_whole(size_t count, size_t len)
 	const struct rk_data data[] = {{"a", len}, {"b", len}};
 	const struct rk_batch batch = {.entries = data, .count = count};
 
-	return rk_client_append_whole(c, &batch, &(struct rk_keyed){0}, NULL,
-				      NULL, &err);
+	return rk_client_append_whole(c, &batch, &(struct rk_keyed){}, nullptr,
+				      nullptr, &err);
 }
 
 static enum rk_code
@@ -94,13 +94,13 @@ append_numbered(uint64_t seq)
 	const struct rk_batch batch = {&(struct rk_data){"a", 1}, 1, "s", seq,
 				       false};
 
-	return rk_client_append(c, &batch, NULL, &err);
+	return rk_client_append(c, &batch, nullptr, &err);
 }
 
 static enum rk_code
 add_member(rk_id id, const char *url, unsigned kind)
 {
-	return rk_client_member_add(c, id, url, kind, true, NULL, &err);
+	return rk_client_member_add(c, id, url, kind, true, nullptr, &err);
 }
 
 static enum rk_code
@@ -108,7 +108,7 @@ erase(rk_index index, size_t count)
 {
 	const struct rk_forget what = {.erase = &index, .erase_count = count};
 
-	return rk_client_forget(c, &what, NULL, &err);
+	return rk_client_forget(c, &what, nullptr, &err);
 }
 
 static void
@@ -137,7 +137,7 @@ try_client(void)
 static void
 try_certificates(void)
 {
-	const char *const hosts[] = {"127.0.0.1", NULL};
+	const char *const hosts[] = {"127.0.0.1", nullptr};
 	char token[68];
 
 	HOLDS(rk_cert_new("tls", hosts, UINT64_MAX, &err) == RK_OK);
@@ -202,14 +202,15 @@ apply(char **command, uint64_t limit_ms)
 static void
 try_machine(void)
 {
-	char name[] = "cat", *cat[] = {name, NULL}, *none[] = {NULL};
+	char name[] = "cat", *cat[] = {name, nullptr}, *none[] = {nullptr};
 
 	HOLDS(is_reply_kept(0));
 	HOLDS(!is_reply_kept(SIZE_MAX));
-	FAILS(start(none, "p", RK_REPLY_LINE, NULL), RK_USAGE, "command");
-	FAILS(start(cat, "", RK_REPLY_LINE, NULL), RK_USAGE, "directory");
-	FAILS(start(cat, "p", RK_REPLY_ONE_SHOT + 1, NULL), RK_USAGE, "enum");
-	FAILS(start(cat, "p", RK_REPLY_MARKER, NULL), RK_USAGE, "%m");
+	FAILS(start(none, "p", RK_REPLY_LINE, nullptr), RK_USAGE, "command");
+	FAILS(start(cat, "", RK_REPLY_LINE, nullptr), RK_USAGE, "directory");
+	FAILS(start(cat, "p", RK_REPLY_ONE_SHOT + 1, nullptr), RK_USAGE,
+	      "enum");
+	FAILS(start(cat, "p", RK_REPLY_MARKER, nullptr), RK_USAGE, "%m");
 	FAILS(start(cat, "p", RK_REPLY_MARKER, "echo"), RK_USAGE, "%m");
 	FAILS(apply(none, 0), RK_USAGE, "command");
 	HOLDS(apply(cat, UINT64_MAX) == RK_OK);

@@ -67,7 +67,7 @@ print_authors(struct rk_client *c, const char *key, struct rk_error *err)
 		return err->code;
 	while (!rk_follower_take(f, &event))
 		poll(&(struct pollfd){rk_follower_fd(f), POLLIN, 0}, 1, -1);
-	if (event.entry != NULL)
+	if (event.entry != nullptr)
 		puts(rk_entry_author(event.entry, author) ? author : "-");
 	rk_follower_close(f);
 	if (rk_client_key_get(c, key, RK_LINEARIZABLE, 0, 0, &value, err))
@@ -79,7 +79,7 @@ print_authors(struct rk_client *c, const char *key, struct rk_error *err)
 int
 main(int argc, char **argv)
 {
-	struct rk_client *c = NULL;
+	struct rk_client *c = nullptr;
 	struct rk_error err;
 	enum rk_code rc;
 

@@ -66,7 +66,7 @@ import(const char *session, uint64_t count)
 	     batch.first_seq++) {
 		entry.len = (size_t)snprintf(text, sizeof text, "%" PRIu64,
 					     batch.first_seq);
-		check(rk_client_append(client, &batch, NULL, &err));
+		check(rk_client_append(client, &batch, nullptr, &err));
 	}
 }
 
@@ -82,17 +82,18 @@ put(const char *key, const char *only_if)
 	const struct rk_keyed keyed = {.key = key, .only_if = only_if};
 
 	rk_session_new(session);
-	return rk_client_append_keyed(client, &batch, &keyed, NULL, NULL, &err);
+	return rk_client_append_keyed(client, &batch, &keyed, nullptr, nullptr,
+				      &err);
 }
 
 static void
 delete_key(const char *key)
 {
-	check(rk_client_key_delete(client, &(struct rk_keyed){.key = key}, NULL,
-				   &err));
+	check(rk_client_key_delete(client, &(struct rk_keyed){.key = key},
+				   nullptr, &err));
 }
 
-/* Results that the caller does not want may be NULL, also after a failure. */
+/* Results that the caller does not want may be null, also after a failure. */
 static void
 try_optional(void)
 {
@@ -102,11 +103,11 @@ try_optional(void)
 	check(put("optional", "0"));
 	rc = put("optional", "0");
 	assert(rc == RK_REJECTED);
-	rc = rk_client_key_renew(client, "optional", 1, NULL, &err);
+	rc = rk_client_key_renew(client, "optional", 1, nullptr, &err);
 	assert(rc == RK_REJECTED);
 	delete_key("optional");
-	check(rk_client_forget(client, &nothing, NULL, &err));
-	check(rk_client_member_promote(client, 1, true, NULL, &err));
+	check(rk_client_forget(client, &nothing, nullptr, &err));
+	check(rk_client_member_promote(client, 1, true, nullptr, &err));
 }
 
 /* Note the key's last letter, after a `-` for a deletion. */
@@ -143,10 +144,10 @@ try_latest(void)
 	rk_index next = fetch(0, 9, "");
 
 	assert(next > 0);
-	check(put("latest/a", NULL));
-	check(put("latest/b", NULL));
-	check(put("latest/a", NULL));
-	check(put("latest/c", NULL));
+	check(put("latest/a", nullptr));
+	check(put("latest/b", nullptr));
+	check(put("latest/a", nullptr));
+	check(put("latest/c", nullptr));
 	fetch(next, 9, "abac");
 	fetch(fetch(0, 2, "ba"), 9, "c");
 	next = fetch(0, 3, "bac");
@@ -169,7 +170,7 @@ start_timer(void *user, const struct rk_entry *entry)
 	const struct itimerspec later = {.it_value.tv_nsec = 300000000};
 
 	(void)entry;
-	return timerfd_settime(*(int *)user, 0, &later, NULL) == 0;
+	return timerfd_settime(*(int *)user, 0, &later, nullptr) == 0;
 }
 
 /* A timer ends the wait for new entries, and the caller can tell why. */
@@ -181,15 +182,15 @@ try_cancel(void)
 	struct rk_cluster_status *status;
 	enum rk_code rc;
 
-	check(put("cancel", NULL));
-	rk_client_watch(client, timer, cancel, NULL);
+	check(put("cancel", nullptr));
+	rk_client_watch(client, timer, cancel, nullptr);
 	assert(!rk_client_cancelled(client));
 	rc = rk_client_read_keys(client, &follow,
 				 &(struct rk_key_read){.key = "cancel"},
 				 start_timer, &timer, &err);
 	assert(rc == RK_FAILED);
 	assert(rk_client_cancelled(client));
-	rc = put("cancel", NULL);
+	rc = put("cancel", nullptr);
 	assert(rc == RK_FAILED);
 	rc = rk_client_status(client, &status, &err);
 	assert(rc == RK_FAILED);
@@ -209,7 +210,7 @@ main(int argc, char **argv)
 	else if (strcmp(verb, "last") == 0 && argc == 3)
 		printf("%" PRIu64 "\n", last_seq(argv[2]));
 	else if (strcmp(verb, "import") == 0 && argc == 4)
-		import(argv[2], strtoull(argv[3], NULL, 10));
+		import(argv[2], strtoull(argv[3], nullptr, 10));
 	else if (strcmp(verb, "optional") == 0)
 		try_optional();
 	else if (strcmp(verb, "latest") == 0)

@@ -67,13 +67,13 @@ static bool
 read_on(void *user, const struct rk_entry *entry)
 {
 	(void)user;
-	return entry != NULL;
+	return entry != nullptr;
 }
 
 static bool
 stop(void *user)
 {
-	return user != NULL;
+	return user != nullptr;
 }
 
 static bool
@@ -125,23 +125,24 @@ use_log(struct rk_client *c)
 	struct rk_data answer;
 	uint64_t n;
 
-	KEPT(rk_client_append(c, &batch, NULL, e));
+	KEPT(rk_client_append(c, &batch, nullptr, e));
 	batch.first_seq++;
-	KEPT(rk_client_append_keyed(c, &batch, &keyed, NULL, NULL, e));
+	KEPT(rk_client_append_keyed(c, &batch, &keyed, nullptr, nullptr, e));
 	batch.first_seq++;
-	KEPT(rk_client_append_whole(c, &batch, &keyed, NULL, NULL, e));
+	KEPT(rk_client_append_whole(c, &batch, &keyed, nullptr, nullptr, e));
 	batch.first_seq++;
-	KEPT(rk_client_append_later(c, &batch, NULL, &later, NULL, NULL, e));
+	KEPT(rk_client_append_later(c, &batch, nullptr, &later, nullptr,
+				    nullptr, e));
 	KEPT(rk_client_key_get(c, "a", RK_LEADER, 0, 0, &value, e));
 	KEPT(rk_client_key_get(c, "a", RK_LEADER, value.index, 1, &value, e));
-	KEPT(rk_client_key_renew(c, "a", value.index, NULL, e));
-	KEPT(rk_client_read(c, &all, read_on, NULL, e));
-	KEPT(rk_client_read_keys(c, &all, &table, read_on, NULL, e));
-	KEPT(rk_client_read_by(c, &all, &table, "*", read_on, NULL, e));
-	KEPT(rk_client_follow_table(c, &all, NULL, read_on, stop_table, NULL,
-				    e));
-	KEPT(rk_client_fetch(c, &all, NULL, 9, 0, read_on, NULL, &n, e));
-	KEPT(rk_client_key_delete(c, &keyed, NULL, e));
+	KEPT(rk_client_key_renew(c, "a", value.index, nullptr, e));
+	KEPT(rk_client_read(c, &all, read_on, nullptr, e));
+	KEPT(rk_client_read_keys(c, &all, &table, read_on, nullptr, e));
+	KEPT(rk_client_read_by(c, &all, &table, "*", read_on, nullptr, e));
+	KEPT(rk_client_follow_table(c, &all, nullptr, read_on, stop_table,
+				    nullptr, e));
+	KEPT(rk_client_fetch(c, &all, nullptr, 9, 0, read_on, nullptr, &n, e));
+	KEPT(rk_client_key_delete(c, &keyed, nullptr, e));
 	KEPT(rk_client_find_left(c, &all, &n, e));
 	KEPT(rk_client_first(c, &all, &n, e));
 	KEPT(rk_client_last(c, RK_LINEARIZABLE, &n, e));
@@ -161,29 +162,29 @@ use_threads(struct rk_client *c)
 	struct rk_queue *queue;
 	struct rk_lock *lock;
 
-	KEPT(rk_lock_take(c, "lock", &options, NULL, &lock, e));
-	KEPT(rk_lock_check(lock, NULL, e));
+	KEPT(rk_lock_take(c, "lock", &options, nullptr, &lock, e));
+	KEPT(rk_lock_check(lock, nullptr, e));
 	KEPT(rk_lock_renew(c, lock, e));
 	KEPT(rk_lock_release(c, lock, e));
-	KEPT(rk_lock_retake(c, "lock", 1, &options, NULL, &lock, e));
+	KEPT(rk_lock_retake(c, "lock", 1, &options, nullptr, &lock, e));
 	KEPT(rk_lock_release(c, lock, e));
-	KEPT(rk_queue_open(c, NULL, &queue, e));
-	KEPT(rk_queue_append(queue, &entry, NULL, NULL, e));
+	KEPT(rk_queue_open(c, nullptr, &queue, e));
+	KEPT(rk_queue_append(queue, &entry, nullptr, nullptr, e));
 	KEPT(rk_queue_submit(queue, &entry, e));
 	KEPT(rk_queue_flush(queue, e));
 	rk_queue_close(queue);
-	KEPT(rk_follower_open(c, NULL, &follower, e));
+	KEPT(rk_follower_open(c, nullptr, &follower, e));
 	rk_follower_close(follower);
-	KEPT(rk_follower_open_skipping(c, NULL, &follower, e));
+	KEPT(rk_follower_open_skipping(c, nullptr, &follower, e));
 	rk_follower_close(follower);
 }
 
 static void
 work(struct rk_client *c)
 {
-	const struct rk_worker_options options = {.key = NULL};
+	const struct rk_worker_options options = {};
 	const struct rk_worker_options idle = {.key = "no-jobs"};
-	const struct rk_failed_jobs every = {.count = 0};
+	const struct rk_failed_jobs every = {};
 	const struct rk_job *job;
 	struct rk_worker *w;
 	rk_index failed;
@@ -197,12 +198,12 @@ work(struct rk_client *c)
 	failed = job->index;
 	KEPT(rk_worker_failed(c, w, RK_JOB_STATUS, 1, "no", e));
 	KEPT(rk_worker_close(c, w, e));
-	KEPT(rk_group_jobs(c, "group", NULL, &count, e));
+	KEPT(rk_group_jobs(c, "group", nullptr, &count, e));
 	KEPT(rk_group_failed(c, "group", &every, e));
 	KEPT(rk_group_retry(c, "group", &every, &count, e));
 	KEPT(rk_group_drop(c, "group", &every, &count, e));
 	KEPT(rk_group_waiting(c, "group", RK_WAITING_DROP, &every, &count, e));
-	KEPT(rk_group_cancel(c, "group", failed, 0, NULL, e));
+	KEPT(rk_group_cancel(c, "group", failed, 0, nullptr, e));
 	KEPT(rk_group_pause(c, "group", e));
 	KEPT(rk_group_resume(c, "group", e));
 	KEPT(rk_group_discard(c, "group", e));
@@ -237,26 +238,26 @@ administer(struct rk_client *c)
 	RETRIED(rk_client_status(c, &status, e));
 	snprintf(list, sizeof list, "1=%s", status->members[0].address);
 	rk_cluster_status_free(status);
-	KEPT(rk_client_status_wait(c, NULL, NULL, &status, e));
+	KEPT(rk_client_status_wait(c, nullptr, nullptr, &status, e));
 	rk_cluster_status_free(status);
 	RETRIED(rk_client_first_leads(c, &leads, e));
 	KEPT(rk_client_recent(c, true, &recent, e));
 	rk_recent_free(recent);
-	KEPT(rk_client_work(c, RK_LINEARIZABLE, stop_rows, NULL, e));
-	KEPT(rk_client_member_add(c, 1, list + 2, RK_MEMBER_VOTER, true, NULL,
-				  e));
-	KEPT(rk_client_member_promote(c, 1, true, NULL, e));
-	KEPT(rk_client_member_set(c, list, true, NULL, e));
-	KEPT(rk_client_member_remove(c, 9, true, NULL, e));
+	KEPT(rk_client_work(c, RK_LINEARIZABLE, stop_rows, nullptr, e));
+	KEPT(rk_client_member_add(c, 1, list + 2, RK_MEMBER_VOTER, true,
+				  nullptr, e));
+	KEPT(rk_client_member_promote(c, 1, true, nullptr, e));
+	KEPT(rk_client_member_set(c, list, true, nullptr, e));
+	KEPT(rk_client_member_remove(c, 9, true, nullptr, e));
 	KEPT(rk_client_transfer(c, 1, true, &id, &id, e));
-	KEPT(rk_client_forget(c, &nothing, NULL, e));
-	KEPT(rk_client_forget_damaged(c, &nothing, NULL, &lost, e));
+	KEPT(rk_client_forget(c, &nothing, nullptr, e));
+	KEPT(rk_client_forget_damaged(c, &nothing, nullptr, &lost, e));
 	KEPT(rk_client_count_spared(c, 1, &id, e));
-	KEPT(rk_client_erase(c, &nothing, NULL, NULL, NULL, e));
+	KEPT(rk_client_erase(c, &nothing, nullptr, nullptr, nullptr, e));
 	KEPT(rk_client_snapshot_take(c, &own.snapshot, e));
 	KEPT(rk_client_snapshot_take_own(c, &own, e));
-	KEPT(rk_client_snapshot_list(c, ignore_snapshot, NULL, e));
-	KEPT(rk_client_snapshot_save(c, NULL, write_piece, saved, e));
+	KEPT(rk_client_snapshot_list(c, ignore_snapshot, nullptr, e));
+	KEPT(rk_client_snapshot_save(c, nullptr, write_piece, saved, e));
 	fclose(saved);
 	KEPT(rk_client_invite(c, 3, "127.0.0.1:1", invitation, e));
 	put_file("invitation", invitation);
@@ -267,19 +268,19 @@ administer(struct rk_client *c)
 	KEPT(rk_client_invite_any(c, invitation, e));
 	KEPT(rk_cert_join_at("any", invitation, "127.0.0.1:2", e));
 	KEPT(rk_client_invite_any(c, invitation, e));
-	KEPT(rk_cert_join_member("other", invitation, "127.0.0.1:2", NULL,
+	KEPT(rk_cert_join_member("other", invitation, "127.0.0.1:2", nullptr,
 				 RK_CERT_SIGNER, e));
-	KEPT(rk_client_invite_client(c, "eve", RK_SCOPE_READ, NULL, invitation,
-				     e));
+	KEPT(rk_client_invite_client(c, "eve", RK_SCOPE_READ, nullptr,
+				     invitation, e));
 	RETRIED(rk_cert_send(getenv("RAFT_TLS"),
 			     &(struct rk_client_options){
 				     .endpoints = getenv("RAFT_ENDPOINTS")},
-			     NULL, NULL, e));
+			     nullptr, nullptr, e));
 	RETRIED(rk_cert_enforce(
 		getenv("RAFT_TLS"),
 		&(struct rk_client_config){.options.endpoints =
 						   getenv("RAFT_ENDPOINTS")},
-		RK_CERT_REVOKING, NULL, NULL, e));
+		RK_CERT_REVOKING, nullptr, nullptr, e));
 }
 
 static void
@@ -288,8 +289,8 @@ try_client(void)
 	struct rk_client_config *config;
 	struct rk_client *c, *copy;
 
-	KEPT(rk_client_config_read(NULL, NULL, NULL, &config, e));
-	KEPT(rk_client_open(&(struct rk_client_options){0}, &c, e));
+	KEPT(rk_client_config_read(nullptr, nullptr, nullptr, &config, e));
+	KEPT(rk_client_open(&(struct rk_client_options){}, &c, e));
 	rk_client_close(c);
 	KEPT(rk_client_open_tls(&config->options, &config->tls, &c, e));
 	if (rk_client_config_has_timeout(config))
@@ -313,24 +314,24 @@ try_client(void)
 static void
 make_certificates(void)
 {
-	const char *const hosts[] = {"localhost", NULL};
+	const char *const hosts[] = {"localhost", nullptr};
 	char token[RK_TOKEN];
 	size_t count;
 
 	KEPT(rk_cert_new("tls", hosts, 0, e));
 	KEPT(rk_cert_member("tls", 2, hosts, 0, e));
 	KEPT(rk_cert_client("tls", "alice", RK_SCOPE_READ, 0, e));
-	KEPT(rk_cert_list("tls", ignore_cert, NULL, e));
-	KEPT(rk_cert_owner("tls", ignore_cert, NULL, e));
+	KEPT(rk_cert_list("tls", ignore_cert, nullptr, e));
+	KEPT(rk_cert_owner("tls", ignore_cert, nullptr, e));
 	KEPT(rk_cert_revoke("tls", "alice", &count, e));
 	KEPT(rk_cert_client_keys("tls", "carl", RK_SCOPE_READ,
-				 (const char *[]){"web/*", NULL}, 0, e));
+				 (const char *[]){"web/*", nullptr}, 0, e));
 	KEPT(rk_cert_token_keys("tls", "dora", RK_SCOPE_READ,
-				(const char *[]){"web/*", NULL}, token, e));
+				(const char *[]){"web/*", nullptr}, token, e));
 	KEPT(rk_cert_token("tls", "bob", RK_SCOPE_READ, token, e));
 	put_file("token", token);
 	KEPT(rk_token_read("token", token, e));
-	KEPT(rk_cert_list_tokens("tls", ignore_cert, NULL, e));
+	KEPT(rk_cert_list_tokens("tls", ignore_cert, nullptr, e));
 }
 
 static void *
@@ -340,21 +341,21 @@ stop_when_ready(void *fd)
 
 	if (read(*(int *)fd, line, sizeof line) > 0)
 		kill(getpid(), SIGTERM);
-	return NULL;
+	return nullptr;
 }
 
 #define SERVED(call)                                                           \
 	do {                                                                   \
 		dup2(ready[1], READY_FD);                                      \
-		pthread_create(&thread, NULL, stop_when_ready, ready);         \
+		pthread_create(&thread, nullptr, stop_when_ready, ready);      \
 		expect_kept(call, #call);                                      \
-		pthread_join(thread, NULL);                                    \
+		pthread_join(thread, nullptr);                                 \
 	} while (0)
 
 static void
 serve(struct rk_member m)
 {
-	char cat[] = "cat", *command[] = {cat, NULL};
+	char cat[] = "cat", *command[] = {cat, nullptr};
 	struct rk_machine *machine = rk_program_new(
 		&(struct rk_program){.command = command, .dir = "program"});
 	sigset_t terminate;
@@ -364,7 +365,7 @@ serve(struct rk_member m)
 	/* The member gets the signal, and no other thread. */
 	sigemptyset(&terminate);
 	sigaddset(&terminate, SIGTERM);
-	pthread_sigmask(SIG_BLOCK, &terminate, NULL);
+	pthread_sigmask(SIG_BLOCK, &terminate, nullptr);
 	if (pipe(ready) < 0)
 		exit(1);
 	m.ready_fd = READY_FD;
@@ -392,12 +393,12 @@ try_member(void)
 	KEPT(rk_keep_read("1GiB", &n, &n, e));
 	KEPT(rk_key_check("a/b", e));
 	make_certificates();
-	KEPT(rk_settings_load(settings, "/dev/null", NULL, NULL, e));
+	KEPT(rk_settings_load(settings, "/dev/null", nullptr, nullptr, e));
 	KEPT(rk_settings_set(settings, "keep", "30d", "test", e));
 	KEPT(rk_settings_set(settings, "keep", "a=60d", "test", e));
 	KEPT(rk_settings_set(settings, "tls", "tls", "test", e));
 	serve(m);
-	KEPT(rk_member_start(&m, NULL, &server, e));
+	KEPT(rk_member_start(&m, nullptr, &server, e));
 	KEPT(rk_member_reload(server, e));
 	KEPT(rk_member_stop(server, e));
 	rk_settings_free(settings);
@@ -414,16 +415,16 @@ read_source(const char *path)
 	uint64_t n;
 
 	KEPT(rk_reader_open(path, &r, e));
-	KEPT(rk_reader_read(r, &all, read_on, NULL, e));
-	KEPT(rk_reader_read_keys(r, &all, &table, read_on, NULL, e));
-	KEPT(rk_reader_read_by(r, &all, &table, "*", read_on, NULL, e));
+	KEPT(rk_reader_read(r, &all, read_on, nullptr, e));
+	KEPT(rk_reader_read_keys(r, &all, &table, read_on, nullptr, e));
+	KEPT(rk_reader_read_by(r, &all, &table, "*", read_on, nullptr, e));
 	KEPT(rk_reader_meta(r, &meta, e));
 	if (strcmp(meta.kind, "directory") == 0) {
-		KEPT(rk_reader_follow(r, &all, read_on, stop, NULL, e));
-		KEPT(rk_reader_follow_by(r, &all, &table, NULL, read_on, stop,
-					 NULL, e));
-		KEPT(rk_reader_follow_keys(r, &all, &table, read_on, stop, NULL,
-					   e));
+		KEPT(rk_reader_follow(r, &all, read_on, stop, nullptr, e));
+		KEPT(rk_reader_follow_by(r, &all, &table, nullptr, read_on,
+					 stop, nullptr, e));
+		KEPT(rk_reader_follow_keys(r, &all, &table, read_on, stop,
+					   nullptr, e));
 	}
 	rk_reader_close(r);
 	KEPT(rk_diff(path, path, &difference, e));
@@ -480,12 +481,12 @@ try_files(char **paths)
 
 	KEPT(rk_saved_open(fd, "saved", &s, e));
 	KEPT(rk_saved_continues(s, s, e));
-	KEPT(rk_saved_read(s, NULL, NULL, e));
+	KEPT(rk_saved_read(s, nullptr, nullptr, e));
 	rk_saved_close(s);
 	close(fd);
 	restore("saved", "from-file");
 	restore(paths[0], "from-directory");
-	for (; *paths != NULL; paths++) {
+	for (; *paths != nullptr; paths++) {
 		printf("%s\n", *paths);
 		read_source(*paths);
 	}

@@ -19,7 +19,7 @@ main(void)
 
 	if (rk_client_open(&options, &c, &err) ||
 	    rk_lock_take(c, "db", &(struct rk_lock_options){.ttl_ms = 3600000},
-			 NULL, &lock, &err) ||
+			 nullptr, &lock, &err) ||
 	    rk_lock_renew(c, lock, &err) || rk_lock_check(lock, &state, &err))
 		goto failed;
 	printf("%" PRIu64 " %s %" PRIu64 "\n", state.index,

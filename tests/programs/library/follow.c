@@ -40,9 +40,9 @@ print_entry(const struct rk_entry *e, const char *key)
 
 	assert(memcmp(e->line, start, (size_t)len) == 0);
 	assert(e->line[e->line_len - 1] == '\n');
-	assert(e->session == NULL || strstr(e->line, e->session) != NULL);
+	assert(e->session == nullptr || strstr(e->line, e->session) != nullptr);
 	printf("%s %s %.*s\n", rk_entry_type_name(e->type),
-	       key != NULL ? key : "-", e->len < 20 ? (int)e->len : 20,
+	       key != nullptr ? key : "-", e->len < 20 ? (int)e->len : 20,
 	       (const char *)e->data);
 }
 
@@ -50,14 +50,14 @@ print_entry(const struct rk_entry *e, const char *key)
 static bool
 print(struct test *t, const struct rk_follow_event *ev)
 {
-	const char zeros[sizeof ev->spare] = {0};
+	const char zeros[sizeof ev->spare] = {};
 
 	assert(memcmp(ev->spare, zeros, sizeof zeros) == 0);
-	assert((ev->entry != NULL) == (ev->type == RK_FOLLOW_ENTRY));
-	assert((ev->error != NULL) == (ev->type == RK_FOLLOW_END));
-	if (ev->entry != NULL)
+	assert((ev->entry != nullptr) == (ev->type == RK_FOLLOW_ENTRY));
+	assert((ev->error != nullptr) == (ev->type == RK_FOLLOW_END));
+	if (ev->entry != nullptr)
 		print_entry(ev->entry, ev->key);
-	else if (ev->error != NULL)
+	else if (ev->error != nullptr)
 		printf("end %s %" PRIu64 " %s\n", rk_code_name(ev->error->code),
 		       ev->index, ev->error->text);
 	else
@@ -82,7 +82,7 @@ on_event(void *user, const struct rk_follow_event *ev)
 	if (print(t, ev))
 		return;
 	rk_follower_close(t->f);
-	t->f = NULL;
+	t->f = nullptr;
 	/* Do not exit while this thread still frees the follower. */
 	pthread_key_create(&key, on_thread_exit);
 	pthread_setspecific(key, t);
@@ -93,9 +93,10 @@ on_entry(void *user, const struct rk_entry *e)
 {
 	char key[RK_KEY_BYTES + 1];
 
-	return print(user, &(struct rk_follow_event){
-				   .entry = e,
-				   .key = rk_entry_key(e, key) ? key : NULL});
+	return print(user, &(struct rk_follow_event){.entry = e,
+						     .key = rk_entry_key(e, key)
+								    ? key
+								    : nullptr});
 }
 
 static bool
@@ -129,7 +130,7 @@ use_in_child(struct rk_follower *f)
 	if (child == 0) {
 		status = rk_follower_take(f, &ev);
 		rk_follower_close(f);
-		execlp(status == 0 ? "true" : "false", "child", NULL);
+		execlp(status == 0 ? "true" : "false", "child", nullptr);
 		_exit(2);
 	}
 	waitpid(child, &status, 0);
@@ -171,7 +172,7 @@ follow(struct test *t, struct rk_client *c, struct rk_error *err)
 	sigaddset(&set, SIGTERM);
 	sigaddset(&set, SIGUSR1);
 	sigaddset(&set, SIGUSR2);
-	sigprocmask(SIG_BLOCK, &set, NULL);
+	sigprocmask(SIG_BLOCK, &set, nullptr);
 	t->signals = signalfd(-1, &set, SFD_CLOEXEC);
 	rc = t->skips ? rk_follower_open_skipping(c, &t->options, &t->f, err)
 		      : rk_follower_open(c, &t->options, &t->f, err);
@@ -179,7 +180,7 @@ follow(struct test *t, struct rk_client *c, struct rk_error *err)
 	if (rc)
 		return rc;
 	fputs("open\n", stderr);
-	if (t->options.event != NULL) {
+	if (t->options.event != nullptr) {
 		if (next_signal(t) == SIGUSR2)
 			return RK_OK;
 	} else if (!t->is_paused || next_signal(t) == SIGUSR1) {
@@ -207,11 +208,11 @@ read_options(struct test *t, int argc, char **argv)
 		else if (option == 'k')
 			o->keys.key = optarg;
 		else if (option == 'f')
-			o->what.from = strtoll(optarg, NULL, 10);
+			o->what.from = strtoll(optarg, nullptr, 10);
 		else if (option == 't')
-			o->what.to = strtoull(optarg, NULL, 10);
+			o->what.to = strtoull(optarg, nullptr, 10);
 		else if (option == 'n')
-			t->left = strtoull(optarg, NULL, 10);
+			t->left = strtoull(optarg, nullptr, 10);
 	}
 }
 
@@ -223,7 +224,7 @@ main(int argc, char **argv)
 	struct rk_client *c;
 	enum rk_code rc = rk_client_open_env(&c, &err);
 
-	setvbuf(stdout, NULL, _IOLBF, 0);
+	setvbuf(stdout, nullptr, _IOLBF, 0);
 	read_options(&t, argc, argv);
 	if (!rc && t.is_blocking) {
 		rc = rk_client_follow_table(c, &t.options.what,

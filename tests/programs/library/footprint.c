@@ -39,8 +39,8 @@ count_names(const char *path)
 	DIR *const dir = opendir(path);
 	int count = 0;
 
-	CHECK(dir != NULL);
-	while (readdir(dir) != NULL)
+	CHECK(dir != nullptr);
+	while (readdir(dir) != nullptr)
 		count++;
 	closedir(dir);
 	return count;
@@ -80,7 +80,7 @@ check_returned(struct footprint before)
 	CHECK(measure().descriptors == before.descriptors);
 	rk_client_close(client);
 	while (measure().threads > before.threads)
-		poll(NULL, 0, 10);
+		poll(nullptr, 0, 10);
 	connect_client();
 }
 
@@ -91,8 +91,8 @@ await_renewal(struct rk_lock *lock)
 	const uint64_t until_ms = rk_lock_until_ms(lock);
 
 	while (rk_lock_until_ms(lock) == until_ms)
-		poll(NULL, 0, 10);
-	CHECK(rk_lock_check(lock, NULL, &err) == RK_OK);
+		poll(nullptr, 0, 10);
+	CHECK(rk_lock_check(lock, nullptr, &err) == RK_OK);
 }
 
 static void
@@ -112,7 +112,8 @@ hold_lock(void)
 	const struct footprint before = measure();
 	struct rk_lock *lock;
 
-	CHECK(rk_lock_take(client, "l", &options, NULL, &lock, &err) == RK_OK);
+	CHECK(rk_lock_take(client, "l", &options, nullptr, &lock, &err) ==
+	      RK_OK);
 	await_renewal(lock);
 	report(before, "lock");
 	CHECK(rk_lock_release(client, lock, &err) == RK_OK);
@@ -129,7 +130,7 @@ follow(void)
 
 	CHECK(rk_follower_open(client, &options, &follower, &err) == RK_OK);
 	while (!rk_follower_take(follower, &event))
-		poll(NULL, 0, 10);
+		poll(nullptr, 0, 10);
 	CHECK(event.type == RK_FOLLOW_ENTRY);
 	report(before, "follower");
 	rk_follower_close(follower);
@@ -203,8 +204,8 @@ main(void)
 	pthread_t first;
 
 	/* With the first thread, a sanitizer starts one of its own. */
-	CHECK(pthread_create(&first, NULL, idle, NULL) == 0);
-	setvbuf(stdout, NULL, _IOLBF, 0);
+	CHECK(pthread_create(&first, nullptr, idle, nullptr) == 0);
+	setvbuf(stdout, nullptr, _IOLBF, 0);
 	open_client();
 	hold_lock();
 	follow();

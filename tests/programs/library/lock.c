@@ -26,7 +26,7 @@
 
 #define CHECK(what) check(what, #what, __LINE__)
 
-static _Thread_local struct rk_error err;
+static thread_local struct rk_error err;
 
 static void
 check(bool holds, const char *what, int line)
@@ -57,7 +57,7 @@ take(struct rk_client *c, const char *name, uint64_t ttl_ms)
 		.wait_ms = RK_LOCK_FOREVER, .ttl_ms = ttl_ms, .renew_ms = 100};
 	struct rk_lock *lock;
 
-	CHECK(rk_lock_take(c, name, &options, NULL, &lock, &err) == RK_OK);
+	CHECK(rk_lock_take(c, name, &options, nullptr, &lock, &err) == RK_OK);
 	return lock;
 }
 
@@ -100,7 +100,7 @@ wrong_input_is_refused(struct rk_client *c)
 		const char *name;
 		struct rk_lock_options options;
 	} rows[] = {
-		{NULL, {.ttl_ms = 0}},          {"", {.ttl_ms = 0}},
+		{nullptr, {.ttl_ms = 0}},       {"", {.ttl_ms = 0}},
 		{"@a", {.ttl_ms = 0}},          {"a*", {.ttl_ms = 0}},
 		{"a\r\n", {.ttl_ms = 0}},       {"a", {.ttl_ms = 2999}},
 		{"a", {.ttl_ms = HOUR_MS + 1}}, {"a", {.spare[7] = 1}},
@@ -109,12 +109,12 @@ wrong_input_is_refused(struct rk_client *c)
 	size_t i;
 
 	for (i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-		CHECK(rk_lock_take(c, rows[i].name, &rows[i].options, NULL,
+		CHECK(rk_lock_take(c, rows[i].name, &rows[i].options, nullptr,
 				   &lock, &err) == RK_USAGE);
-		CHECK(lock == NULL);
+		CHECK(lock == nullptr);
 	}
-	CHECK(rk_lock_release(c, NULL, &err) == RK_OK);
-	rk_lock_close(NULL);
+	CHECK(rk_lock_release(c, nullptr, &err) == RK_OK);
+	rk_lock_close(nullptr);
 }
 
 static void
@@ -164,13 +164,15 @@ others_give_up(struct rk_lock *held)
 	      RK_REJECTED);
 	CHECK(rk_lock_now_ms() >= began_ms + options.wait_ms);
 	CHECK(holder == state.index);
-	CHECK(rk_lock_take(c, "a", NULL, NULL, &lock, &err) == RK_REJECTED);
-	CHECK(strstr(err.text, "is taken") != NULL);
+	CHECK(rk_lock_take(c, "a", nullptr, nullptr, &lock, &err) ==
+	      RK_REJECTED);
+	CHECK(strstr(err.text, "is taken") != nullptr);
 
 	options = (struct rk_lock_options){
 		.wait_ms = RK_LOCK_FOREVER, .waiting = notify, .user = &fd};
-	rk_client_watch(c, fd, cancel, NULL);
-	CHECK(rk_lock_take(c, "a", &options, NULL, &lock, &err) == RK_FAILED);
+	rk_client_watch(c, fd, cancel, nullptr);
+	CHECK(rk_lock_take(c, "a", &options, nullptr, &lock, &err) ==
+	      RK_FAILED);
 	rk_client_close(c);
 	close(fd);
 }
@@ -210,7 +212,8 @@ a_deletion_is_noticed(struct rk_client *c, struct rk_lock *lock)
 	CHECK(rk_lock_release(c, lock, &err) == RK_REJECTED);
 	CHECK(append(c, next, "next") == RK_OK);
 	rk_lock_close(next);
-	CHECK(rk_lock_take(c, "a", NULL, NULL, &next, &err) == RK_REJECTED);
+	CHECK(rk_lock_take(c, "a", nullptr, nullptr, &next, &err) ==
+	      RK_REJECTED);
 }
 
 static void *
@@ -220,7 +223,7 @@ release(void *lock)
 
 	CHECK(rk_lock_release(c, lock, &err) == RK_OK);
 	rk_client_close(c);
-	return NULL;
+	return nullptr;
 }
 
 static void
@@ -229,9 +232,9 @@ release_other(void *user)
 	struct rk_lock **other = user;
 	pthread_t thread;
 
-	CHECK(pthread_create(&thread, NULL, release, *other) == 0);
-	pthread_join(thread, NULL);
-	*other = NULL;
+	CHECK(pthread_create(&thread, nullptr, release, *other) == 0);
+	pthread_join(thread, nullptr);
+	*other = nullptr;
 }
 
 static void
@@ -244,8 +247,8 @@ success_leaves_the_error_untouched(struct rk_client *c)
 						.user = &other};
 	struct rk_error own = {.text = "untouched"};
 
-	CHECK(rk_lock_take(c, "b", &options, NULL, &lock, &own) == RK_OK);
-	CHECK(other == NULL);
+	CHECK(rk_lock_take(c, "b", &options, nullptr, &lock, &own) == RK_OK);
+	CHECK(other == nullptr);
 	CHECK(rk_lock_renew(c, lock, &own) == RK_OK);
 	CHECK(rk_lock_release(c, lock, &own) == RK_OK);
 	CHECK(own.code == RK_OK && strcmp(own.text, "untouched") == 0);
@@ -260,22 +263,22 @@ an_entry_is_replaced(struct rk_client *c)
 	struct rk_key_value value;
 
 	rk_lock_close(first);
-	CHECK(rk_lock_retake(c, "c", entry, &options, NULL, &second, &err) ==
+	CHECK(rk_lock_retake(c, "c", entry, &options, nullptr, &second, &err) ==
 	      RK_OK);
 	CHECK(rk_client_key_get(c, "@lock/c", RK_LINEARIZABLE, 0, 0, &value,
 				&err) == RK_OK);
 	CHECK(value.index == rk_lock_entry(second) && value.ttl_ms == 0);
 	CHECK(rk_lock_renew(c, second, &err) == RK_OK);
-	CHECK(rk_lock_retake(c, "c", entry, NULL, &holder, &third, &err) ==
+	CHECK(rk_lock_retake(c, "c", entry, nullptr, &holder, &third, &err) ==
 	      RK_REJECTED);
 	CHECK(holder == rk_lock_entry(second));
-	CHECK(rk_lock_retake(c, "c", holder, &options, NULL, &third, &err) ==
+	CHECK(rk_lock_retake(c, "c", holder, &options, nullptr, &third, &err) ==
 	      RK_OK);
 	CHECK(rk_lock_renew(c, second, &err) == RK_REJECTED);
 	rk_lock_close(second);
 	CHECK(rk_lock_release(c, third, &err) == RK_OK);
 	/* A lock that is free is simply taken. */
-	CHECK(rk_lock_retake(c, "c", entry, &options, NULL, &first, &err) ==
+	CHECK(rk_lock_retake(c, "c", entry, &options, nullptr, &first, &err) ==
 	      RK_OK);
 	CHECK(rk_lock_release(c, first, &err) == RK_OK);
 }
@@ -330,7 +333,7 @@ lose(struct rk_client *c, const char *name)
 
 	printf("held\n");
 	CHECK(is_readable(lock, -1));
-	rk_client_watch(c, eventfd(1, 0), cancel, NULL);
+	rk_client_watch(c, eventfd(1, 0), cancel, nullptr);
 	CHECK(rk_lock_release(c, lock, &err) == RK_REJECTED);
 }
 
@@ -363,7 +366,7 @@ take_turns(void *stop)
 		CHECK(rc == RK_OK || rc == RK_UNKNOWN);
 	}
 	rk_client_close(c);
-	return NULL;
+	return nullptr;
 }
 
 static void
@@ -373,9 +376,10 @@ turns(char *stop)
 	int i;
 
 	for (i = 0; i < THREADS; i++)
-		CHECK(pthread_create(&threads[i], NULL, take_turns, stop) == 0);
+		CHECK(pthread_create(&threads[i], nullptr, take_turns, stop) ==
+		      0);
 	for (i = 0; i < THREADS; i++)
-		pthread_join(threads[i], NULL);
+		pthread_join(threads[i], nullptr);
 }
 
 int
@@ -383,11 +387,11 @@ main(int argc, char **argv)
 {
 	struct rk_client *c = open_client();
 
-	setvbuf(stdout, NULL, _IOLBF, 0);
+	setvbuf(stdout, nullptr, _IOLBF, 0);
 	if (argc == 2 && strcmp(argv[1], "alone") == 0)
 		alone(c);
 	else if (argc == 4 && strcmp(argv[1], "hold") == 0)
-		hold(c, argv[2], strtoull(argv[3], NULL, 10));
+		hold(c, argv[2], strtoull(argv[3], nullptr, 10));
 	else if (argc == 3 && strcmp(argv[1], "lose") == 0)
 		lose(c, argv[2]);
 	else if (argc == 3 && strcmp(argv[1], "take") == 0)

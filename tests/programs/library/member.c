@@ -46,7 +46,7 @@ struct node {
 	atomic_uint trace_refusals, apply_refusals;
 };
 
-static _Thread_local struct rk_error err;
+static thread_local struct rk_error err;
 static char **args;
 
 static void
@@ -72,10 +72,10 @@ trace(void *user, enum rk_trace_level level, const char *text)
 {
 	struct node *n = user;
 
-	EXPECT(strchr(text, '\n') == NULL);
+	EXPECT(strchr(text, '\n') == nullptr);
 	EXPECT(level != RK_TRACE_DEBUG || n->member.verbose);
 	n->trace_refusals += is_stop_refused(n);
-	if (n->wanted != NULL && strstr(text, n->wanted) != NULL) {
+	if (n->wanted != nullptr && strstr(text, n->wanted) != nullptr) {
 		n->seen_level = level;
 		n->seen++;
 	}
@@ -126,16 +126,16 @@ stop(const struct node *n)
 	return rk_member_stop(n->server, &err);
 }
 
-/* `certs`: a certificate directory; NULL: no TLS. */
+/* `certs`: a certificate directory; null: no TLS. */
 static struct rk_client *
 connect_to(const char *endpoints, const char *certs)
 {
-	struct rk_client_options options = {endpoints, PATIENCE_MS, NULL};
+	struct rk_client_options options = {endpoints, PATIENCE_MS, nullptr};
 	struct rk_tls tls = {.dir = certs};
 	struct rk_client *c;
 
-	OK(certs != NULL ? rk_client_open_tls(&options, &tls, &c, &err)
-			 : rk_client_open(&options, &c, &err));
+	OK(certs != nullptr ? rk_client_open_tls(&options, &tls, &c, &err)
+			    : rk_client_open(&options, &c, &err));
 	return c;
 }
 
@@ -155,7 +155,7 @@ append(struct rk_client *c, unsigned seq)
 static void
 append_at(const struct node *n, unsigned seq)
 {
-	struct rk_client *c = connect_to(rk_member_url(n->server), NULL);
+	struct rk_client *c = connect_to(rk_member_url(n->server), nullptr);
 
 	OK(append(c, seq));
 	rk_client_close(c);
@@ -178,7 +178,7 @@ check_log(struct rk_client *c, unsigned last)
 {
 	unsigned count = 0;
 
-	OK(rk_client_read(c, &(struct rk_read){0}, check_next, &count, &err));
+	OK(rk_client_read(c, &(struct rk_read){}, check_next, &count, &err));
 	EXPECT(count == last);
 }
 
@@ -194,8 +194,8 @@ count_files(const char *path)
 	DIR *dir = opendir(path);
 	unsigned count = 0;
 
-	EXPECT(dir != NULL);
-	while (readdir(dir) != NULL)
+	EXPECT(dir != nullptr);
+	while (readdir(dir) != nullptr)
 		count++;
 	closedir(dir);
 	return count;
@@ -209,8 +209,8 @@ first_port(void)
 {
 	const char *own = getenv("TEST_PORTS");
 
-	if (own != NULL && own[0] != '\0')
-		return (int)strtol(own, NULL, 10) + 200;
+	if (own != nullptr && own[0] != '\0')
+		return (int)strtol(own, nullptr, 10) + 200;
 	return 10000 + getpid() % 3000 * 3;
 }
 
@@ -250,13 +250,13 @@ find_leader(struct node *nodes)
 		if (rk_member_leads(nodes[i].server))
 			return &nodes[i];
 	}
-	return NULL;
+	return nullptr;
 }
 
 static void
 try_cluster(void)
 {
-	static const char *const hosts[] = {"127.0.0.1", NULL};
+	static const char *const hosts[] = {"127.0.0.1", nullptr};
 	static const char *const certs[] = {"c", "c/member-2", "c/member-3"};
 	static const char *const names[] = {"member 1 of cluster",
 					    "member 2 of cluster",
@@ -277,7 +277,7 @@ try_cluster(void)
 	snprintf(endpoints, sizeof endpoints, "%d,%d,%d", one, two, three);
 	for (i = 0; i < 3; i++) {
 		init(&nodes[i], i + 1);
-		nodes[i].member.listen = NULL;
+		nodes[i].member.listen = nullptr;
 		nodes[i].member.cluster = cluster;
 		nodes[i].wanted = names[i];
 		start_secure(&nodes[i], certs[i]);
@@ -287,7 +287,7 @@ try_cluster(void)
 	c = connect_to(endpoints, "c");
 	for (i = 0; i < 3; i++) {
 		OK(append(c, ++seq));
-		WAIT_FOR((leader = find_leader(nodes)) != NULL);
+		WAIT_FOR((leader = find_leader(nodes)) != nullptr);
 		OK(stop(leader));
 		OK(append(c, ++seq));
 		start_secure(leader, certs[leader - nodes]);
@@ -311,13 +311,13 @@ try_reload(void)
 	struct node n;
 	size_t count;
 
-	OK(rk_cert_new("c", (const char *[]){"127.0.0.1", NULL}, 0, &err));
+	OK(rk_cert_new("c", (const char *[]){"127.0.0.1", nullptr}, 0, &err));
 	OK(rk_cert_client("c", "ann", RK_SCOPE_APPEND, 0, &err));
 	init(&n, 1);
 	start_secure(&n, "c");
 	EXPECT(rename("c/key.pem", "key.pem") == 0);
 	EXPECT(rk_member_reload(n.server, &err) != RK_OK);
-	EXPECT(strstr(err.text, "key.pem") != NULL);
+	EXPECT(strstr(err.text, "key.pem") != nullptr);
 	c = connect_to(rk_member_url(n.server), "c/ann");
 	OK(append(c, 1));
 	rk_client_close(c);
@@ -348,7 +348,7 @@ restart_often(void *arg)
 		EXPECT(n->count == seq);
 		OK(stop(n));
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* The sanitizers find leaks of memory. */
@@ -362,10 +362,10 @@ try_restarts(void)
 
 	for (i = 0; i < 3; i++) {
 		init(&nodes[i], i + 1);
-		pthread_create(&threads[i], NULL, restart_often, &nodes[i]);
+		pthread_create(&threads[i], nullptr, restart_often, &nodes[i]);
 	}
 	for (i = 0; i < 3; i++)
-		pthread_join(threads[i], NULL);
+		pthread_join(threads[i], nullptr);
 	EXPECT(count_files("/proc/self/fd") == fds);
 	/* The thread sanitizer has one of its own by now. */
 	WAIT_FOR(count_files("/proc/self/task") <= tasks + 1);
@@ -381,9 +381,9 @@ try_refusals(void)
 
 	init(&n, 1);
 	init(&twin, 1);
-	OK(rk_member_start(&n.member, NULL, &n.server, &err));
+	OK(rk_member_start(&n.member, nullptr, &n.server, &err));
 	for (int i = 0; i < 2; i++) {
-		EXPECT(start(&twin) == RK_REJECTED && twin.server == NULL);
+		EXPECT(start(&twin) == RK_REJECTED && twin.server == nullptr);
 		EXPECT(strstr(err.text, "d1: locked by another member"));
 	}
 	/* Those attempts must not have released the lock for others. */
@@ -394,9 +394,9 @@ try_refusals(void)
 	EXPECT(start(&twin) == RK_FAILED && strstr(err.text, "in use"));
 	twin.options.spare[7] = 1;
 	EXPECT(start(&twin) == RK_USAGE);
-	EXPECT(rk_member_start(&(struct rk_member){.id = 1}, NULL, &twin.server,
-			       &err) == RK_USAGE);
-	OK(rk_member_stop(NULL, &err));
+	EXPECT(rk_member_start(&(struct rk_member){.id = 1}, nullptr,
+			       &twin.server, &err) == RK_USAGE);
+	OK(rk_member_stop(nullptr, &err));
 
 	/* A child has no member, and does not keep its directory locked. */
 	EXPECT(pipe(ends) == 0);
@@ -461,7 +461,7 @@ try_process(void)
 	EXPECT(!is_readable(rk_member_fd(n.server), 0));
 
 	EXPECT(mkdir("elsewhere", 0700) == 0 && chdir("elsewhere") == 0);
-	c = connect_to(rk_member_url(n.server), NULL);
+	c = connect_to(rk_member_url(n.server), nullptr);
 	OK(rk_client_snapshot_take(c, &taken, &err));
 	rk_client_close(c);
 	OK(stop(&n));
@@ -480,9 +480,9 @@ try_end(void)
 	n.wanted = "File too large";
 	OK(start(&n));
 	append_at(&n, 1);
-	OK(rk_client_open(
-		&(struct rk_client_options){rk_member_url(n.server), 500, NULL},
-		&c, &err));
+	OK(rk_client_open(&(struct rk_client_options){rk_member_url(n.server),
+						      500, nullptr},
+			  &c, &err));
 	EXPECT(getrlimit(RLIMIT_FSIZE, &old) == 0);
 	setrlimit(RLIMIT_FSIZE, &(struct rlimit){1, old.rlim_max});
 	do
@@ -494,7 +494,7 @@ try_end(void)
 	EXPECT(n.seen > 0 && n.seen_level == RK_TRACE_ERROR);
 	EXPECT(rk_member_reload(n.server, &err) == RK_FAILED);
 	EXPECT(is_readable(rk_member_fd(n.server), 0));
-	EXPECT(stop(&n) == RK_FAILED && strstr(err.text, n.wanted) != NULL);
+	EXPECT(stop(&n) == RK_FAILED && strstr(err.text, n.wanted) != nullptr);
 	OK(start(&n));
 	append_at(&n, 2);
 	OK(stop(&n));
@@ -504,7 +504,7 @@ static void
 try_program(void)
 {
 	static char sh[] = "sh", c[] = "-c", text[] = "echo hello >&2; exit 3";
-	char *command[] = {sh, c, text, NULL};
+	char *command[] = {sh, c, text, nullptr};
 	struct rk_machine *machine = rk_program_new(&(struct rk_program){
 		.command = command, .dir = "p", .reply = RK_REPLY_ONE_SHOT});
 	struct node n;
@@ -582,7 +582,7 @@ static struct rk_machine *
 single_use_machine(void)
 {
 	static char sh[] = "sh", c[] = "-c", text[] = "mkdir ../used && cat";
-	char *command[] = {sh, c, text, NULL};
+	char *command[] = {sh, c, text, nullptr};
 
 	return rk_program_new(
 		&(struct rk_program){.command = command, .dir = "p"});
@@ -660,15 +660,15 @@ try_ready_fd(void)
 	EXPECT(open("precious", O_RDWR | O_CREAT, 0600) == 0);
 	sigemptyset(&set);
 	sigaddset(&set, SIGTERM);
-	pthread_sigmask(SIG_BLOCK, &set, NULL);
-	pthread_create(&thread, NULL, terminate_when_listening, NULL);
+	pthread_sigmask(SIG_BLOCK, &set, nullptr);
+	pthread_create(&thread, nullptr, terminate_when_listening, nullptr);
 	OK(rk_serve(&m, &err));
-	pthread_join(thread, NULL);
+	pthread_join(thread, nullptr);
 	EXPECT(fstat(0, &st) == 0 && st.st_size == 0);
 
 	EXPECT(pipe2(ends, O_NONBLOCK) == 0);
 	m.ready_fd = ends[1];
-	OK(rk_member_start(&m, NULL, &s, &err));
+	OK(rk_member_start(&m, nullptr, &s, &err));
 	EXPECT(read(ends[0], line, sizeof line - 1) > 0);
 	EXPECT(strstr(line, rk_member_url(s)) == line + strlen("ready "));
 	for (int i = 0; i < 4; i++) {
@@ -677,8 +677,9 @@ try_ready_fd(void)
 		EXPECT(pipe2(ends, O_NONBLOCK) == 0);
 		m.ready_fd = ends[1];
 		m.id = i < 2 ? 1 : 0;
-		EXPECT((i % 2 == 0 ? rk_serve(&m, &err)
-				   : rk_member_start(&m, NULL, &none, &err)) ==
+		EXPECT((i % 2 == 0
+				? rk_serve(&m, &err)
+				: rk_member_start(&m, nullptr, &none, &err)) ==
 		       (i < 2 ? RK_REJECTED : RK_USAGE));
 		EXPECT(read(ends[0], line, sizeof line) == 0);
 	}
@@ -693,7 +694,7 @@ run_beside(void)
 	struct rk_member m = {.dir = args[0], .id = 3, .cluster = args[1]};
 	struct rk_server *s;
 
-	OK(rk_member_start(&m, NULL, &s, &err));
+	OK(rk_member_start(&m, nullptr, &s, &err));
 	while (access("stop", F_OK) < 0) {
 		if (rk_member_leads(s))
 			close(creat("leads", 0600));

@@ -27,7 +27,7 @@ main(void)
 	 */
 	sigemptyset(&term);
 	sigaddset(&term, SIGTERM);
-	sigprocmask(SIG_BLOCK, &term, NULL);
+	sigprocmask(SIG_BLOCK, &term, nullptr);
 	watch(loop, signalfd(-1, &term, 0));
 	watch(loop, rk_queue_fd(a.queue));
 	watch(loop, rk_follower_fd(a.follower));
@@ -40,7 +40,7 @@ main(void)
 			app_take_event(&a);
 		} else {
 			a.is_stopping = true;
-			epoll_ctl(loop, EPOLL_CTL_DEL, event.data.fd, NULL);
+			epoll_ctl(loop, EPOLL_CTL_DEL, event.data.fd, nullptr);
 		}
 	}
 	app_close(&a);

@@ -93,7 +93,7 @@ app_take_event(struct app *a)
 
 	must(rk_follower_take(a->follower, &e), "readable without an event");
 	must(e.type == RK_FOLLOW_ENTRY,
-	     e.error != NULL ? e.error->text : "not an entry");
+	     e.error != nullptr ? e.error->text : "not an entry");
 	printf("followed %" PRIu64 " %.*s\n", e.index, (int)e.entry->len,
 	       (const char *)e.entry->data);
 	a->followed++;

@@ -13,9 +13,9 @@ end_if_done(void)
 {
 	if (!app_is_done(&app))
 		return;
-	uv_close((uv_handle_t *)&results, NULL);
-	uv_close((uv_handle_t *)&events, NULL);
-	uv_close((uv_handle_t *)&term, NULL);
+	uv_close((uv_handle_t *)&results, nullptr);
+	uv_close((uv_handle_t *)&events, nullptr);
+	uv_close((uv_handle_t *)&term, nullptr);
 }
 
 static void

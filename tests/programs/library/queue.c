@@ -46,12 +46,12 @@ append_many(void *id)
 		entry.len =
 			(size_t)snprintf(data, sizeof data, "t%" PRIuPTR " %u",
 					 (uintptr_t)id, n);
-		must(rk_queue_append(queue, &entry, &index, NULL, &err) ==
+		must(rk_queue_append(queue, &entry, &index, nullptr, &err) ==
 			     RK_OK,
 		     err.text);
 		printf("appended %" PRIu64 " %s\n", index, data);
 	}
-	return NULL;
+	return nullptr;
 }
 
 static void
@@ -64,15 +64,15 @@ run_threads(void)
 
 	sigemptyset(&term);
 	sigaddset(&term, SIGTERM);
-	pthread_sigmask(SIG_BLOCK, &term, NULL);
+	pthread_sigmask(SIG_BLOCK, &term, nullptr);
 	for (i = 0; i < THREADS; i++)
-		must(pthread_create(&threads[i], NULL, append_many,
+		must(pthread_create(&threads[i], nullptr, append_many,
 				    (void *)i) == 0,
 		     "pthread_create");
 	sigwait(&term, &number);
 	is_stopping = true;
 	for (i = 0; i < THREADS; i++)
-		pthread_join(threads[i], NULL);
+		pthread_join(threads[i], nullptr);
 }
 
 /* ---- mixed ---- */
@@ -85,7 +85,7 @@ static void
 print_result(void *user, const struct rk_queue_result *r)
 {
 	(void)user;
-	if (r->tag == NULL) {
+	if (r->tag == nullptr) {
 		sem_post(&in_callback);
 		sem_wait(&may_return);
 		return;
@@ -98,7 +98,7 @@ submit(struct rk_queue_entry entry)
 {
 	struct rk_error err;
 
-	if (entry.data == NULL) {
+	if (entry.data == nullptr) {
 		entry.data = entry.tag;
 		entry.len = strlen(entry.tag);
 	}
@@ -139,7 +139,7 @@ run_mixed(void)
 	struct rk_error err;
 	char held[32];
 
-	must(rk_queue_append(queue, &owner, &index, NULL, &err) == RK_OK,
+	must(rk_queue_append(queue, &owner, &index, nullptr, &err) == RK_OK,
 	     err.text);
 	must(rk_queue_append(queue, &owner, &none, &there, &err) == RK_REJECTED,
 	     "a key was created twice");

@@ -34,7 +34,7 @@ follow(struct rk_client *c, const struct rk_read *what, struct rk_error *err)
 			poll(&(struct pollfd){rk_follower_fd(f), POLLIN, 0}, 1,
 			     -1);
 		else if (event.type == RK_FOLLOW_ENTRY)
-			print(NULL, event.entry);
+			print(nullptr, event.entry);
 	}
 	*err = *event.error;
 	rk_follower_close(f);
@@ -54,10 +54,10 @@ resume(const char *way, struct rk_read *what, rk_index cut,
 		return err->code;
 	rk_client_set_kept(c, cut);
 	if (strcmp(way, "read") == 0)
-		rc = rk_client_read(c, what, print, NULL, err);
+		rc = rk_client_read(c, what, print, nullptr, err);
 	else if (strcmp(way, "fetch") == 0)
-		rc = rk_client_fetch(c, what, NULL, PAGE_ENTRIES, 0, print,
-				     NULL, &next, err);
+		rc = rk_client_fetch(c, what, nullptr, PAGE_ENTRIES, 0, print,
+				     nullptr, &next, err);
 	else
 		rc = follow(c, what, err);
 	rk_client_close(c);
@@ -73,10 +73,11 @@ main(int argc, char **argv)
 
 	if (argc != 5)
 		return RK_USAGE;
-	what = (struct rk_read){.from = strtoll(argv[2], NULL, 10),
-				.to = strtoull(argv[3], NULL, 10)};
+	what = (struct rk_read){.from = strtoll(argv[2], nullptr, 10),
+				.to = strtoull(argv[3], nullptr, 10)};
 	while ((rk_index)what.from <= what.to) {
-		if (resume(argv[1], &what, strtoull(argv[4], NULL, 10), &err)) {
+		if (resume(argv[1], &what, strtoull(argv[4], nullptr, 10),
+			   &err)) {
 			fprintf(stderr, "%s\n  %s\n", err.text, err.hint);
 			return (int)err.code;
 		}

@@ -52,7 +52,7 @@ print_jobs(void)
 	CHECK(rk_worker_open(client, "g", &options, &worker, &err) == RK_OK);
 	for (;;) {
 		CHECK(next(RK_WORKER_FOREVER) == RK_OK);
-		if (job == NULL)
+		if (job == nullptr)
 			break;
 		printf("%.*s\n", (int)job->len, (const char *)job->data);
 		CHECK(rk_worker_done(client, worker, &err) == RK_OK);
@@ -67,8 +67,8 @@ append(const char *only_if)
 
 	return rk_client_append_keyed(
 		client, &(struct rk_batch){.entries = &data, .count = 1},
-		&(struct rk_keyed){.key = "jobs", .only_if = only_if}, NULL,
-		NULL, &err);
+		&(struct rk_keyed){.key = "jobs", .only_if = only_if}, nullptr,
+		nullptr, &err);
 }
 
 static enum rk_watch
@@ -88,16 +88,16 @@ try_wrong_options(void)
 		{.tries = 2, .backoff_ms = 2, .backoff_most_ms = 1},
 		{.ttl_ms = 1},
 		{.spare = {1}}};
-	static const char *const names[] = {NULL, "", "@g", "g*"};
+	static const char *const names[] = {nullptr, "", "@g", "g*"};
 	size_t i;
 
 	for (i = 0; i < sizeof wrong / sizeof wrong[0]; i++)
 		CHECK(rk_worker_open(client, "g", &wrong[i], &worker, &err) ==
 		      RK_USAGE);
 	for (i = 0; i < sizeof names / sizeof names[0]; i++)
-		CHECK(rk_worker_open(client, names[i], NULL, &worker, &err) ==
-		      RK_USAGE);
-	CHECK(worker == NULL);
+		CHECK(rk_worker_open(client, names[i], nullptr, &worker,
+				     &err) == RK_USAGE);
+	CHECK(worker == nullptr);
 }
 
 static void
@@ -112,11 +112,11 @@ try_calls(void)
 	try_wrong_options();
 	CHECK(rk_worker_open(client, "g", &options, &worker, &err) == RK_OK);
 	CHECK(rk_worker_done(client, worker, &err) == RK_USAGE);
-	CHECK(next(0) == RK_OK && job == NULL);
-	CHECK(next(50) == RK_OK && job == NULL);
+	CHECK(next(0) == RK_OK && job == nullptr);
+	CHECK(next(50) == RK_OK && job == nullptr);
 	CHECK(!rk_worker_is_drained(worker));
-	CHECK(append(NULL) == RK_OK);
-	CHECK(next(0) == RK_OK && job != NULL);
+	CHECK(append(nullptr) == RK_OK);
+	CHECK(next(0) == RK_OK && job != nullptr);
 	index = job->index;
 	CHECK(rk_worker_entry(worker, 0, &entry) && entry.index == index);
 	CHECK(!rk_worker_entry(worker, 1, &entry));
@@ -127,13 +127,13 @@ try_calls(void)
 		_exit(rk_worker_done(client, worker, &err) != RK_USAGE ||
 		      rk_worker_close(client, worker, &err));
 	CHECK(wait(&status) > 0 && status == 0);
-	CHECK(rk_worker_failed(client, worker, RK_JOB_STOPPED, 0, NULL, &err) ==
-	      RK_OK);
+	CHECK(rk_worker_failed(client, worker, RK_JOB_STOPPED, 0, nullptr,
+			       &err) == RK_OK);
 	CHECK(!rk_worker_entry(worker, 0, &entry));
 	CHECK(next(RK_WORKER_FOREVER) == RK_OK && job->index == index);
 	CHECK(append(condition) == RK_REJECTED);
 	CHECK(rk_worker_done(client, worker, &err) == RK_OK);
-	rk_client_watch(client, eventfd(1, 0), cancel, NULL);
+	rk_client_watch(client, eventfd(1, 0), cancel, nullptr);
 	CHECK(next(RK_WORKER_FOREVER) == RK_FAILED);
 }
 
@@ -143,12 +143,12 @@ refuse_job(void)
 	const struct rk_worker_options options = {
 		.key = "jobs", .tries = 3, .drain = true};
 
-	CHECK(append(NULL) == RK_OK);
+	CHECK(append(nullptr) == RK_OK);
 	CHECK(rk_worker_open(client, "g", &options, &worker, &err) == RK_OK);
-	CHECK(next(RK_WORKER_FOREVER) == RK_OK && job != NULL);
+	CHECK(next(RK_WORKER_FOREVER) == RK_OK && job != nullptr);
 	CHECK(rk_worker_failed(client, worker, RK_JOB_NO_RETRY, 22, "refused",
 			       &err) == RK_OK);
-	CHECK(next(RK_WORKER_FOREVER) == RK_OK && job == NULL);
+	CHECK(next(RK_WORKER_FOREVER) == RK_OK && job == nullptr);
 }
 
 static void
@@ -157,7 +157,7 @@ begin_job(void)
 	const struct rk_worker_options options = {.key = "jobs"};
 
 	CHECK(rk_worker_open(client, "g", &options, &worker, &err) == RK_OK);
-	CHECK(next(RK_WORKER_FOREVER) == RK_OK && job != NULL);
+	CHECK(next(RK_WORKER_FOREVER) == RK_OK && job != nullptr);
 	CHECK(puts("began") >= 0 && fflush(stdout) == 0);
 }
 
@@ -174,11 +174,11 @@ await_cancel(void)
 	CHECK(poll(&loss, 1, -1) == 1);
 	CHECK(rk_lock_check(job->lock, &state, &err) == RK_REJECTED);
 	CHECK(state.cancelled == job->index && !state.is_deleted);
-	CHECK(rk_worker_failed(client, worker, RK_JOB_STATUS, 1, NULL, &err) ==
-	      RK_OK);
-	CHECK(next(RK_WORKER_FOREVER) == RK_OK && job != NULL);
+	CHECK(rk_worker_failed(client, worker, RK_JOB_STATUS, 1, nullptr,
+			       &err) == RK_OK);
+	CHECK(next(RK_WORKER_FOREVER) == RK_OK && job != nullptr);
 	CHECK(rk_lock_entry(job->lock) == lease);
-	CHECK(rk_lock_check(job->lock, NULL, &err) == RK_OK);
+	CHECK(rk_lock_check(job->lock, nullptr, &err) == RK_OK);
 	CHECK(poll(&loss, 1, 0) == 0);
 	CHECK(rk_worker_done(client, worker, &err) == RK_OK);
 }
@@ -198,7 +198,7 @@ hold_job(void)
 						  .ttl_ms = 3600000};
 
 	CHECK(rk_worker_open(client, "g", &options, &worker, &err) == RK_OK);
-	CHECK(next(RK_WORKER_FOREVER) == RK_OK && job != NULL);
+	CHECK(next(RK_WORKER_FOREVER) == RK_OK && job != nullptr);
 	CHECK(rk_worker_life_fd(worker) >= 0);
 	dprintf(STDOUT_FILENO, "%d\n", (int)getpid());
 	pause();
@@ -220,21 +220,21 @@ wait_at_gate(void)
 		.key = "jobs", .gate = is_open, .user = &open};
 	struct rk_worker *other;
 
-	CHECK(append(NULL) == RK_OK);
+	CHECK(append(nullptr) == RK_OK);
 	CHECK(rk_worker_open(client, "g", &gated, &worker, &err) == RK_OK);
-	CHECK(next(0) == RK_OK && job == NULL);
+	CHECK(next(0) == RK_OK && job == nullptr);
 	CHECK(rk_worker_open(client, "g", &plain, &other, &err) == RK_OK);
 	CHECK(rk_worker_next(client, other, 0, &job, &err) == RK_OK);
-	CHECK(job != NULL);
+	CHECK(job != nullptr);
 	CHECK(rk_worker_close(client, other, &err) == RK_OK);
 	open = true;
-	CHECK(next(RK_WORKER_FOREVER) == RK_OK && job != NULL);
+	CHECK(next(RK_WORKER_FOREVER) == RK_OK && job != nullptr);
 }
 
 static void
 select_no_job(void)
 {
-	const rk_index empty[1] = {0};
+	const rk_index empty[1] = {};
 	const struct rk_failed_jobs no_failed = {.indexes = empty};
 	struct rk_jobs no_jobs = {.indexes = empty,
 				  .states = 1U << RK_STATE_FAILED};
@@ -248,7 +248,7 @@ select_no_job(void)
 	CHECK(count == 0);
 	CHECK(rk_group_jobs(client, "g", &no_jobs, &count, &err) == RK_OK);
 	CHECK(count == 0);
-	no_jobs.indexes = NULL;
+	no_jobs.indexes = nullptr;
 	CHECK(rk_group_jobs(client, "g", &no_jobs, &count, &err) == RK_OK);
 	CHECK(count == 1);
 }

@@ -28,7 +28,7 @@ struct listing {
 	struct dirent entry;
 };
 
-/* The process has one at a time, so this is global for once. NULL at the end,
+/* The process has one at a time, so this is global for once. Null at the end,
  * when what counts the coverage writes its files. */
 static struct ram *now;
 static uint64_t entropy;
@@ -54,13 +54,13 @@ calls_seed(uint64_t seed)
 __attribute__((destructor)) static void
 end(void)
 {
-	now = NULL;
+	now = nullptr;
 }
 
 int
 __wrap_open(const char *path, int flags, ...)
 {
-	if (now == NULL)
+	if (now == nullptr)
 		return __real_open(path, flags, 0666);
 	return ram_open(now, path, flags);
 }
@@ -68,7 +68,7 @@ __wrap_open(const char *path, int flags, ...)
 int
 __wrap_close(int fd)
 {
-	if (now == NULL)
+	if (now == nullptr)
 		return __real_close(fd);
 	return ram_close(now, fd);
 }
@@ -227,7 +227,7 @@ __wrap_opendir(const char *path)
 	size_t i;
 
 	if (fd < 0)
-		return NULL;
+		return nullptr;
 	l = malloc(sizeof *l);
 	assert(l);
 	l->len = l->at = 0;
@@ -247,7 +247,7 @@ __wrap_readdir(DIR *dir)
 	const char *name = l->names + l->at;
 
 	if (l->at == l->len)
-		return NULL;
+		return nullptr;
 	l->at += strlen(name) + 1;
 	snprintf(l->entry.d_name, sizeof l->entry.d_name, "%s", name);
 	return &l->entry;

@@ -50,15 +50,15 @@ erase(struct work *w, struct erased_list *todo, rk_index since)
 static enum rk_code
 look_at(struct work *w, const struct line *line)
 {
-	struct erased_list todo = {.count = 0};
-	struct bytes data = {.data = NULL};
-	json_t *root = NULL;
+	struct erased_list todo = {};
+	struct bytes data = {};
+	json_t *root = nullptr;
 	enum rk_code rc;
 
 	line_decode_data(line, &data);
 	rc = json_read((struct slice){data.data, data.len}, LIMIT_JSON_BYTES,
 		       &root, &w->err);
-	if (rc == RK_OK && json_object_get(root, ERASED_KEY) != NULL)
+	if (rc == RK_OK && json_object_get(root, ERASED_KEY) != nullptr)
 		rc = erased_decode(json_object_get(root, ERASED_KEY), &todo,
 				   &w->err);
 	if (rc == RK_OK && todo.count > 0)
@@ -104,8 +104,8 @@ care_expect(struct model *next, rk_index index)
 		"{\"1\":\"http://localhost:1\"},\"" ERASED_KEY "\":";
 	size_t at = next->ends[index - 1];
 	struct slice was = {next->lines.data + at, next->ends[index] - at};
-	struct erased_list list = {.count = 0};
-	struct bytes data = {.data = NULL};
+	struct erased_list list = {};
+	struct bytes data = {};
 	struct rk_entry entry = {.type = RK_ENTRY_CONFIGURATION};
 	struct erased *e = &next->gone;
 	bool has_data;
@@ -144,7 +144,7 @@ care_same(const struct model *m, const struct bytes *lines, size_t from,
 {
 	const struct erased *e = &m->gone;
 	size_t end = (size_t)erased_end(e);
-	struct bytes copy = {.data = NULL};
+	struct bytes copy = {};
 	uint32_t difference;
 	uint8_t *line;
 	bool same;
@@ -209,7 +209,7 @@ care_mend(struct work *w, const struct model *next)
 	uint64_t at = next->lost;
 	uint64_t from = sums_block(at);
 	uint64_t to = sums_block_end(at);
-	struct history_files parts = {.count = 0};
+	struct history_files parts = {};
 	struct slice text;
 	enum rk_code rc = history_flush(history, &w->err);
 
@@ -232,11 +232,11 @@ care_mend(struct work *w, const struct model *next)
 enum rk_code
 care_refill(struct work *w)
 {
-	struct snapshot_header h = {.bytes = 0};
-	struct bytes all = {.data = NULL};
+	struct snapshot_header h = {};
+	struct bytes all = {};
 	struct iovec piece;
 	char *path = file_path(w->dir, "refill.part");
-	struct rk_saved *saved = NULL;
+	struct rk_saved *saved = nullptr;
 	struct rk_error ignored;
 	enum rk_code rc;
 	int fd;
@@ -256,7 +256,7 @@ care_refill(struct work *w)
 			rc = restore_take_saved(saved_of(saved), w->dir,
 						&saved_of(saved)->header,
 						&w->err);
-		if (saved != NULL)
+		if (saved != nullptr)
 			rk_saved_close(saved);
 		file_close(fd);
 		(void)!file_unlink(path, &ignored);

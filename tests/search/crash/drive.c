@@ -47,7 +47,7 @@ acknowledge(long step)
 static int
 run(struct work *w, long steps)
 {
-	struct model next = {.last = 0};
+	struct model next = {};
 	struct step s;
 	long i;
 
@@ -73,8 +73,8 @@ live_on(struct work *w, const struct model *now)
 			 .count = 3,
 			 .hard_state = {now->hard_state.term + 1, 1},
 			 .commit = now->commit};
-	struct found found = {.last = 0};
-	struct model next = {.last = 0};
+	struct found found = {};
+	struct model next = {};
 	struct rk_checked checked;
 	int rc = 0;
 
@@ -99,8 +99,8 @@ live_on(struct work *w, const struct model *now)
 static int
 check(struct work *w, long acknowledged, long most)
 {
-	struct found found = {.last = 0};
-	struct model now = {.last = 0};
+	struct found found = {};
+	struct model now = {};
 	struct step s;
 	long i;
 	int rc;
@@ -164,9 +164,9 @@ main(int argc, char **argv)
 		if (strcmp(argv[3], work_names[kind]) == 0)
 			break;
 	work_init(&w, (enum work_kind)kind, argv[2],
-		  strtoull(argv[4], NULL, 0));
-	step = strtol(argv[5], NULL, 0);
+		  strtoull(argv[4], nullptr, 0));
+	step = strtol(argv[5], nullptr, 0);
 	if (strcmp(argv[1], "run") == 0)
 		return run(&w, step);
-	return check(&w, step, argc == 7 ? strtol(argv[6], NULL, 0) : step);
+	return check(&w, step, argc == 7 ? strtol(argv[6], nullptr, 0) : step);
 }

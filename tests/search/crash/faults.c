@@ -63,7 +63,7 @@ fail(const struct run *r, const char *what)
 
 struct working {
 	struct run *run;
-	const struct step *step; /* NULL: start. */
+	const struct step *step; /* Null: start. */
 	enum rk_code rc;
 };
 
@@ -95,13 +95,13 @@ do_work(struct run *r, const struct step *step, enum rk_code *rc)
 static void
 forget(struct work *w)
 {
-	w->log = NULL;
-	w->map = NULL;
-	w->machine = NULL;
-	w->snapshot = (struct snapshot_header){.bytes = 0};
-	w->sums = (struct sums){.bytes = 0};
-	w->found = (struct log_recovered){.count = 0};
-	w->erasing = (struct erased_list){.count = 0};
+	w->log = nullptr;
+	w->map = nullptr;
+	w->machine = nullptr;
+	w->snapshot = (struct snapshot_header){};
+	w->sums = (struct sums){};
+	w->found = (struct log_recovered){};
+	w->erasing = (struct erased_list){};
 	w->lock_fd = -1;
 }
 
@@ -115,7 +115,7 @@ live(struct run *r)
 	int i;
 
 	model_copy(&r->next, &r->w.now);
-	lives = do_work(r, NULL, &rc);
+	lives = do_work(r, nullptr, &rc);
 	for (i = 0; i < STEPS && rc == RK_OK; i++) {
 		s = work_plan(&r->w);
 		work_expect(&r->w, &s, &r->next);
@@ -218,14 +218,14 @@ main(void)
 	const char *seed = getenv("SEED");
 	struct run *r = calloc(1, sizeof *r);
 	size_t count = sizeof faults / sizeof faults[0];
-	time_t began = time(NULL);
+	time_t began = time(nullptr);
 	size_t i;
 
 	if (!r)
 		return 1;
 	mallopt(M_MMAP_THRESHOLD, 512 << 10);
 	mallopt(M_TRIM_THRESHOLD, 256 << 20);
-	r->seed = seed && *seed ? strtoull(seed, NULL, 0) : 4;
+	r->seed = seed && *seed ? strtoull(seed, nullptr, 0) : 4;
 	printf("1..%zu\n# SEED=%" PRIu64 "\n", count, r->seed);
 	prng_init(&r->prng, r->seed);
 	r->left = ram_new();
@@ -237,7 +237,7 @@ main(void)
 	       "},\"faults\":{\"eio_once\":%" PRIu64
 	       ",\"eio_for_ever\":%" PRIu64 ",\"enospc_once\":%" PRIu64
 	       ",\"enospc_for_ever\":%" PRIu64 ",\"no_memory\":%" PRIu64 "}}\n",
-	       (long long)(time(NULL) - began), r->lives, r->failed[0],
+	       (long long)(time(nullptr) - began), r->lives, r->failed[0],
 	       r->failed[1], r->failed[2], r->failed[3], r->failed[4]);
 	return 0;
 }

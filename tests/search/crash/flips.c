@@ -62,7 +62,7 @@ fail(const struct run *r, const char *path, size_t at, unsigned bit,
 static void
 do_step(struct run *r, struct step s)
 {
-	struct model next = {.last = 0};
+	struct model next = {};
 
 	work_expect(&r->w, &s, &next);
 	model_copy(&r->before, &r->w.now);
@@ -237,12 +237,12 @@ is_link(const struct run *r, size_t i)
 {
 	size_t ignored;
 	const uint8_t *bytes =
-		ram_bytes(r->disk, ram_entry(r->disk, NULL, i), &ignored);
+		ram_bytes(r->disk, ram_entry(r->disk, nullptr, i), &ignored);
 	size_t j;
 
 	for (j = 0; j < i; j++) {
-		if (ram_bytes(r->disk, ram_entry(r->disk, NULL, j), &ignored) ==
-			    bytes &&
+		if (ram_bytes(r->disk, ram_entry(r->disk, nullptr, j),
+			      &ignored) == bytes &&
 		    bytes)
 			return true;
 	}
@@ -258,7 +258,7 @@ flip_all(struct run *r, const char *variant, const char *ending)
 	r->variant = variant;
 	if (start(r, "-", 0, 0) != HARMLESS || check(r, "-", 0, 0) != HARMLESS)
 		fail(r, "-", 0, 0, "it is not whole before any flip");
-	for (i = 0; (path = ram_entry(r->disk, NULL, i)) != NULL; i++) {
+	for (i = 0; (path = ram_entry(r->disk, nullptr, i)) != nullptr; i++) {
 		if (!is_link(r, i) && ends_with(path, ending))
 			flip_file(r, path);
 	}
@@ -272,7 +272,7 @@ number(const char *name, uint64_t otherwise)
 {
 	const char *text = getenv(name);
 
-	return text && *text ? strtoull(text, NULL, 0) : otherwise;
+	return text && *text ? strtoull(text, nullptr, 0) : otherwise;
 }
 
 static void
@@ -295,7 +295,7 @@ main(void)
 {
 	uint64_t seed = number("SEED", 5);
 	struct run *r = calloc(1, sizeof *r);
-	time_t began = time(NULL);
+	time_t began = time(nullptr);
 
 	if (!r)
 		return 1;
@@ -312,6 +312,6 @@ main(void)
 	work_close(&r->w);
 	/* Only the log is another then. */
 	flip_all(r, "a closed member's", ".seg");
-	report(r, time(NULL) - began);
+	report(r, time(nullptr) - began);
 	return 0;
 }

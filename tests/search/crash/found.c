@@ -9,7 +9,7 @@ static enum rk_code
 find_lines(struct work *w, struct found *found)
 {
 	rk_index applied = machine_applied(w->machine);
-	struct bytes log = {.data = NULL};
+	struct bytes log = {};
 	struct history *history = machine_history(w->machine);
 	rk_index from = w->found.compacted.index + 1;
 	enum rk_code rc = RK_OK;

@@ -33,7 +33,8 @@ find_order(int argc, char **argv)
 	int i;
 
 	/* What starts it is given the same arguments. */
-	if (dir == NULL || strcmp(program_invocation_short_name, "raft-node"))
+	if (dir == nullptr ||
+	    strcmp(program_invocation_short_name, "raft-node"))
 		return;
 	for (i = 1; i < argc; i++) {
 		if (strncmp(argv[i], "--id=", 5) != 0)
@@ -68,7 +69,7 @@ before(const char *name)
 	put = write(fd, line, LINE_BYTES);
 	end = lseek(fd, 0, SEEK_CUR);
 	close(fd);
-	if (put < 0 || end == strtol(text, NULL, 10) * LINE_BYTES)
+	if (put < 0 || end == strtol(text, nullptr, 10) * LINE_BYTES)
 		kill(getpid(), SIGKILL);
 }
 

@@ -55,7 +55,7 @@ says_first(struct rk_reader *r, rk_index first, struct bytes *lines,
 	snprintf(told, sizeof told, "the first held is %" PRIu64, first);
 	return rk_reader_read(r, &before, take_entry, lines, err) ==
 		       RK_ABSENT &&
-	       strstr(err->text, told) != NULL;
+	       strstr(err->text, told) != nullptr;
 }
 
 bool
@@ -63,9 +63,9 @@ look(const char *dir, const struct model *now, const struct model *next,
      struct rk_error *err)
 {
 	const struct rk_read all = {.types = ~0U, .repeats = true};
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	struct rk_reader_info info;
-	struct rk_reader *r = NULL;
+	struct rk_reader *r = nullptr;
 	enum rk_code rc;
 	bool right;
 

@@ -11,7 +11,7 @@
 
 /* Stands before each block. */
 struct block {
-	_Alignas(16) struct block *next;
+	alignas(16) struct block *next;
 	struct block *previous;
 	bool is_process;
 };
@@ -95,7 +95,7 @@ memory_run(void (*work)(void *arg), void *arg)
 void *
 __wrap_mem_resize(void *p, size_t count, size_t size)
 {
-	struct block *b = p ? block_of(p) : NULL;
+	struct block *b = p ? block_of(p) : nullptr;
 	bool is_process = b ? b->is_process : m.running;
 
 	if (!m.all.next)
@@ -114,7 +114,7 @@ __wrap_mem_resize(void *p, size_t count, size_t size)
 void *
 __wrap_mem_alloc(size_t count, size_t size)
 {
-	void *p = __wrap_mem_resize(NULL, count, size);
+	void *p = __wrap_mem_resize(nullptr, count, size);
 
 	memset(p, 0, count * size);
 	return p;
@@ -135,7 +135,7 @@ __wrap_mem_grow(void *p, size_t *cap, size_t need, size_t size)
 void *
 __wrap_mem_dup(const void *data, size_t len)
 {
-	void *copy = __wrap_mem_resize(NULL, len, 1);
+	void *copy = __wrap_mem_resize(nullptr, len, 1);
 
 	if (len > 0)
 		memcpy(copy, data, len);

@@ -6,7 +6,6 @@
 #ifndef CRASH_MEMORY_H
 #define CRASH_MEMORY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Count from 1 again; the nth ends it. 0: none does. */

@@ -16,16 +16,19 @@ static const unsigned char chances[WORK_KINDS][STEP_RESTART + 1] = {
 			 [STEP_VOTE] = 10,
 			 [STEP_PREPARE] = 25,
 			 [STEP_RESTART] = 5},
-	[WORK_TRUNCATE] =
-		{[STEP_APPEND] = 75, [STEP_VOTE] = 15, [STEP_RESTART] = 10},
+	[WORK_TRUNCATE] = {[STEP_APPEND] = 75,
+			   [STEP_VOTE] = 15,
+			   [STEP_RESTART] = 10},
 	[WORK_SNAPSHOT] = {[STEP_APPEND] = 55,
 			   [STEP_PREPARE] = 10,
 			   [STEP_SNAPSHOT] = 30,
 			   [STEP_RESTART] = 5},
-	[WORK_INSTALL] =
-		{[STEP_APPEND] = 60, [STEP_INSTALL] = 30, [STEP_RESTART] = 10},
-	[WORK_MEMBERSHIP] =
-		{[STEP_APPEND] = 70, [STEP_VOTE] = 20, [STEP_RESTART] = 10},
+	[WORK_INSTALL] = {[STEP_APPEND] = 60,
+			  [STEP_INSTALL] = 30,
+			  [STEP_RESTART] = 10},
+	[WORK_MEMBERSHIP] = {[STEP_APPEND] = 70,
+			     [STEP_VOTE] = 20,
+			     [STEP_RESTART] = 10},
 	[WORK_FORGET] = {[STEP_APPEND] = 50,
 			 [STEP_PREPARE] = 5,
 			 [STEP_SNAPSHOT] = 25,
@@ -63,7 +66,7 @@ void
 model_close(struct model *m)
 {
 	bytes_close(&m->lines);
-	*m = (struct model){.last = 0};
+	*m = (struct model){};
 }
 
 size_t
@@ -88,16 +91,16 @@ append_line(const struct work *w, struct bytes *out, rk_index index,
 		.term = term,
 		.type = RK_ENTRY_DATA,
 		.time_ms = TIME_MS + index,
-		.session = index % 2 ? "s" : NULL,
+		.session = index % 2 ? "s" : nullptr,
 		.seq = index % 2 ? index : 0,
 	};
-	struct bytes data = {.data = NULL};
+	struct bytes data = {};
 	char id = (char)('2' + index % 8);
 	size_t i;
 
 	if (w->kind == WORK_MEMBERSHIP && (index + term) % 3 == 0) {
 		entry.type = RK_ENTRY_CONFIGURATION;
-		entry.session = NULL;
+		entry.session = nullptr;
 		bytes_printf(&data, members, id, id);
 	}
 	for (i = 0; entry.type == RK_ENTRY_DATA && i < len; i++)

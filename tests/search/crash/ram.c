@@ -223,7 +223,7 @@ int
 ram_open(struct ram *d, const char *path, int flags)
 {
 	struct name *name = names_find(&d->seen, path);
-	struct file *f = name ? name->file : NULL;
+	struct file *f = name ? name->file : nullptr;
 	bool makes = !f && (flags & O_CREAT);
 	int fd;
 
@@ -248,7 +248,7 @@ int
 ram_close(struct ram *d, int fd)
 {
 	/* A process that was ended may still close what it had. */
-	d->fds[fd - FD_FIRST] = NULL;
+	d->fds[fd - FD_FIRST] = nullptr;
 	return 0;
 }
 
@@ -373,7 +373,7 @@ ram_rename(struct ram *d, const char *from, const char *to)
 	struct name *name = names_find(&d->seen, from);
 	struct file *f;
 
-	if (!enter(d, name != NULL))
+	if (!enter(d, name != nullptr))
 		return -1;
 	if (!name)
 		return fail(ENOENT);
@@ -408,7 +408,7 @@ ram_unlink(struct ram *d, const char *path)
 	struct name *name = names_find(&d->seen, path);
 	struct file *f;
 
-	if (!enter(d, name != NULL))
+	if (!enter(d, name != nullptr))
 		return -1;
 	if (!name)
 		return fail(ENOENT);
@@ -457,7 +457,7 @@ ram_entry(const struct ram *d, const char *dir, size_t i)
 		if (i-- == 0)
 			return dir ? strrchr(path, '/') + 1 : path;
 	}
-	return NULL;
+	return nullptr;
 }
 
 uint8_t *
@@ -466,5 +466,5 @@ ram_bytes(const struct ram *d, const char *path, size_t *size)
 	const struct name *name = names_find(&d->seen, path);
 
 	*size = name ? name->file->size : 0;
-	return name ? name->file->seen : NULL;
+	return name ? name->file->seen : nullptr;
 }

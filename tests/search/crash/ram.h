@@ -15,7 +15,6 @@
 #ifndef CRASH_RAM_H
 #define CRASH_RAM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -96,11 +95,11 @@ int ram_unlink(struct ram *d, const char *path);
 int ram_make_dir(struct ram *d, const char *path);
 const char *ram_path_of(const struct ram *d, int fd);
 
-/* The `i`th name in a directory; NULL: there are fewer. `dir` NULL: the path
+/* The `i`th name in a directory; null: there are fewer. `dir` null: the path
  * of the `i`th file of all. */
 const char *ram_entry(const struct ram *d, const char *dir, size_t i);
 
-/* The bytes of a file, to look at or to change; NULL: there is none. */
+/* The bytes of a file, to look at or to change; null: there is none. */
 uint8_t *ram_bytes(const struct ram *d, const char *path, size_t *size);
 
 #endif /* CRASH_RAM_H */

@@ -24,7 +24,7 @@ find_item(struct ram *d, enum item_kind kind, const struct file *f,
 		if (i->kind == kind && i->file == f && i->sector == sector)
 			return i;
 	}
-	return NULL;
+	return nullptr;
 }
 
 static struct item *
@@ -194,7 +194,7 @@ apply_name(struct names *names, const struct item *i)
 		return;
 	}
 	names_put(names, i->to, i->file);
-	old = i->from[0] ? names_find(names, i->from) : NULL;
+	old = i->from[0] ? names_find(names, i->from) : nullptr;
 	if (old && old->file == i->file)
 		names_take(names, i->from);
 }
@@ -412,7 +412,7 @@ forget_copies(const struct ram *d)
 	struct file *f;
 
 	for (f = d->files; f; f = f->older)
-		f->copy = NULL;
+		f->copy = nullptr;
 }
 
 static void
@@ -487,7 +487,7 @@ leave_data(const struct ram *d, const unsigned *choice, uint64_t salt)
 void
 ram_cut(const struct ram *d, const unsigned *choice, struct ram *to)
 {
-	struct names names = {.count = 0};
+	struct names names = {};
 	uint64_t salt = UINT64_C(0x9e3779b97f4a7c15);
 	size_t n;
 

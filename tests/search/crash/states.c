@@ -195,7 +195,7 @@ look_for_erased(struct run *r)
 
 	if (m->gone.index == 0 || care_is_due(m))
 		return;
-	for (i = 0; (path = ram_entry(r->trial, NULL, i)) != NULL; i++) {
+	for (i = 0; (path = ram_entry(r->trial, nullptr, i)) != nullptr; i++) {
 		bytes = ram_bytes(r->trial, path, &size);
 		if (bytes && memmem(bytes, size, m->secret, m->secret_len)) {
 			printf("# erased data are in %s\n", path);
@@ -215,7 +215,7 @@ try(struct run *r, const struct ram *d)
 	ram_cut(d, r->choice, r->trial);
 	r->cut = d;
 	look_for_erased(r);
-	ram_watch(r->trial, nested ? cut_off : NULL, r);
+	ram_watch(r->trial, nested ? cut_off : nullptr, r);
 	if (nested) {
 		r->nested_at = prng_range(&r->prng, 1, 12);
 		memcpy(keep, r->choice, sizeof keep);
@@ -224,7 +224,7 @@ try(struct run *r, const struct ram *d)
 	r->tally.states++;
 	r->tried_count++;
 	recover(r, &r->tried);
-	ram_watch(r->trial, NULL, NULL);
+	ram_watch(r->trial, nullptr, nullptr);
 	if (r->tried_count % LIVE_ON_EVERY == 0)
 		live_on(r);
 	work_close(&r->tried);
@@ -390,7 +390,7 @@ begin_life(struct run *r, uint64_t seed, enum work_kind kind)
 static void
 end_life(struct run *r)
 {
-	ram_watch(r->disk, NULL, NULL);
+	ram_watch(r->disk, nullptr, nullptr);
 	work_free(&r->w);
 	r->tally.changes += ram_faults(r->disk)->changes;
 	r->tally.lives++;
@@ -531,7 +531,7 @@ number(const char *name, uint64_t otherwise)
 {
 	const char *text = getenv(name);
 
-	return text && *text ? strtoull(text, NULL, 0) : otherwise;
+	return text && *text ? strtoull(text, nullptr, 0) : otherwise;
 }
 
 static void
@@ -555,9 +555,9 @@ main(void)
 {
 	uint64_t seed = number("SEED", 1);
 	uint64_t states = number("STATES", getenv("SEED") ? 1 : 1000000);
-	time_t until = time(NULL) + (time_t)number("LIMIT", 100);
+	time_t until = time(nullptr) + (time_t)number("LIMIT", 100);
 	struct run *r = calloc(1, sizeof *r);
-	time_t began = time(NULL);
+	time_t began = time(nullptr);
 
 	if (!r)
 		return 1;
@@ -584,9 +584,9 @@ main(void)
 	fflush(stdout);
 	r->test = "a power cut at any moment: the acknowledged is there, and "
 		  "the rest wholly or not";
-	while (r->tally.states < states && time(NULL) < until)
+	while (r->tally.states < states && time(nullptr) < until)
 		live_whole_life(r, seed++);
 	printf("ok 3 - %s\n", r->test);
-	report(&r->tally, time(NULL) - began);
+	report(&r->tally, time(nullptr) - began);
 	return 0;
 }

@@ -63,7 +63,7 @@ open_snapshot(struct work *w)
 				     &w->has_new_sums, &skipped, &w->err);
 	w->is_damaged = rc == RK_CORRUPT || (rc == RK_OK && skipped > 0);
 	if (rc == RK_ABSENT || rc == RK_CORRUPT) {
-		w->snapshot = (struct snapshot_header){.bytes = 0};
+		w->snapshot = (struct snapshot_header){};
 		return RK_OK;
 	}
 	return rc;
@@ -100,7 +100,7 @@ refill(struct work *w)
 static enum rk_code
 save_sums(struct work *w, const struct snapshot_header *h)
 {
-	struct sums sums = {0};
+	struct sums sums = {};
 	enum rk_code rc;
 
 	history_sums(machine_history(w->machine), snapshot_end(h),
@@ -136,7 +136,7 @@ repair(struct work *w, const struct history_files *parts,
 					  (size_t)(piece->to - piece->from)},
 			   piece->from, &w->err))
 		return w->err.code;
-	return history_read_back(parts, piece, 0, true, &times, NULL)
+	return history_read_back(parts, piece, 0, true, &times, nullptr)
 		       ? RK_OK
 		       : error_set(&w->err, RK_CORRUPT,
 				   "%s: damaged behind byte %" PRIu64, w->dir,
@@ -148,7 +148,7 @@ static enum rk_code
 read_back(struct work *w)
 {
 	struct history *history = machine_history(w->machine);
-	struct history_files parts = {.count = 0};
+	struct history_files parts = {};
 	struct sums_times times;
 	enum rk_code rc = RK_OK;
 	struct piece piece;
@@ -158,7 +158,7 @@ read_back(struct work *w)
 	while (history_to_read(history) && rc == RK_OK) {
 		piece = history_piece(history, history_read_to(history));
 		if (!history_read_back(&parts, &piece, history_written(history),
-				       true, &times, NULL))
+				       true, &times, nullptr))
 			rc = repair(w, &parts, &piece);
 		history_note_read(history, &piece, times);
 	}
@@ -188,7 +188,7 @@ static enum rk_code
 apply(struct work *w, rk_index to)
 {
 	rk_index applied = machine_applied(w->machine);
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	enum rk_code rc = RK_OK;
 	rk_index end = applied;
 
@@ -199,7 +199,7 @@ apply(struct work *w, rk_index to)
 	if (rc == RK_OK)
 		rc = machine_apply(w->machine,
 				   (struct slice){lines.data, lines.len},
-				   end - applied, NULL, &w->err);
+				   end - applied, nullptr, &w->err);
 	if (rc == RK_OK)
 		rc = care_applied(w, (struct slice){lines.data, lines.len});
 	bytes_close(&lines);
@@ -249,9 +249,9 @@ work_close(struct work *w)
 	erased_close(&w->erasing);
 	w->is_damaged = false;
 	file_close(w->lock_fd);
-	w->log = NULL;
-	w->map = NULL;
-	w->machine = NULL;
+	w->log = nullptr;
+	w->map = nullptr;
+	w->machine = nullptr;
 	w->lock_fd = -1;
 }
 
@@ -260,7 +260,7 @@ work_close(struct work *w)
 static enum rk_code
 write_op(struct work *w, const struct log_op *op)
 {
-	struct log_placement placement = {.count = 0};
+	struct log_placement placement = {};
 	struct log_op known = *op;
 	enum rk_code rc;
 
@@ -304,7 +304,7 @@ static void
 describe(const struct work *w, const struct model *m, rk_index index,
 	 struct snapshot_header *h)
 {
-	struct erased_list gone = {.count = 0};
+	struct erased_list gone = {};
 	size_t begin = model_begin(m);
 
 	*h = (struct snapshot_header){
@@ -349,7 +349,7 @@ compact(struct work *w, rk_index to)
 static enum rk_code
 sync_history(struct work *w, const struct history *history)
 {
-	struct history_files parts = {.count = 0};
+	struct history_files parts = {};
 	enum rk_code rc;
 
 	if (!history_copy_parts(history, 0, UINT64_MAX, &parts))
@@ -410,7 +410,7 @@ do_snapshot(struct work *w, const struct step *s, const struct model *next)
 	if (rc == RK_OK)
 		rc = save_sums(w, &h);
 	if (rc == RK_OK)
-		rc = snapshot_take(w->dir, NULL, &h, &w->err);
+		rc = snapshot_take(w->dir, nullptr, &h, &w->err);
 	if (rc == RK_OK)
 		rc = snapshot_prune(w->dir, KEEP,
 				    s->kind == STEP_CLEAN ? next->gone.since
@@ -439,14 +439,14 @@ work_encode(const struct work *w, const struct model *m, rk_index index,
 static enum rk_code
 receive_once(struct work *w, const struct bytes *all, struct log_end last)
 {
-	struct snapshot_header h = {.bytes = 0};
+	struct snapshot_header h = {};
 	struct snapshot_sink *sink;
 	struct slice rest;
 	uint64_t at;
 	enum rk_code rc;
 
 	rc = snapshot_sink_open(w->dir, last, all->len,
-				crc32c(0, all->data, all->len), NULL, &sink,
+				crc32c(0, all->data, all->len), nullptr, &sink,
 				&w->err);
 	if (rc != RK_OK)
 		return rc;
@@ -481,7 +481,7 @@ do_install(struct work *w, const struct step *s, const struct model *next)
 		.reset = true,
 		.reset_to = {s->index, next->terms[s->index]},
 	};
-	struct bytes all = {.data = NULL};
+	struct bytes all = {};
 	struct snapshot_header h;
 	enum rk_code rc;
 
@@ -493,10 +493,10 @@ do_install(struct work *w, const struct step *s, const struct model *next)
 	if (rc == RK_OK) {
 		snapshot_header_close(&w->snapshot);
 		w->snapshot = h;
-		h = (struct snapshot_header){.bytes = 0};
+		h = (struct snapshot_header){};
 		machine_free(w->machine);
-		w->machine = NULL;
-		rc = open_machine(w, NULL);
+		w->machine = nullptr;
+		rc = open_machine(w, nullptr);
 	}
 	if (rc == RK_OK)
 		rc = snapshot_prune(w->dir, KEEP, 0, 0, &w->err);

@@ -33,14 +33,14 @@ __attribute__((constructor)) static void
 find_file(void)
 {
 	const char *path = getenv("DAMAGE_EIO");
-	int fd = path != NULL ? open(path, O_RDWR | O_CLOEXEC) : -1;
+	int fd = path != nullptr ? open(path, O_RDWR | O_CLOEXEC) : -1;
 	struct stat st;
 	void *map;
 
 	if (fd < 0)
 		return;
 	if (fstat(fd, &st) == 0 && st.st_size > 0) {
-		map = mmap(NULL, (size_t)st.st_size, PROT_READ | PROT_WRITE,
+		map = mmap(nullptr, (size_t)st.st_size, PROT_READ | PROT_WRITE,
 			   MAP_SHARED, fd, 0);
 		if (map != MAP_FAILED) {
 			rows = map;
@@ -50,7 +50,7 @@ find_file(void)
 	close(fd);
 }
 
-/* The first row from `row` on that has one of these bytes of a file, or NULL.
+/* The first row from `row` on that has one of these bytes of a file, or null.
  */
 static struct row *
 find_row(struct row *row, int fd, uint64_t from, uint64_t end)
@@ -58,12 +58,12 @@ find_row(struct row *row, int fd, uint64_t from, uint64_t end)
 	struct stat st;
 
 	if (row_count == 0 || fstat(fd, &st) < 0)
-		return NULL;
+		return nullptr;
 	for (; row < rows + row_count; row++)
 		if (row->inode == st.st_ino && row->device == st.st_dev &&
 		    row->from < end && from < row->end)
 			return row;
-	return NULL;
+	return nullptr;
 }
 
 static void
@@ -71,7 +71,7 @@ forget_rows(int fd, uint64_t from, uint64_t end)
 {
 	struct row *row = rows;
 
-	while ((row = find_row(row, fd, from, end)) != NULL)
+	while ((row = find_row(row, fd, from, end)) != nullptr)
 		row->inode = 0;
 }
 
@@ -80,7 +80,7 @@ pread(int fd, void *data, size_t len, off_t at)
 {
 	read_call *real = (read_call *)(uintptr_t)dlsym(RTLD_NEXT, "pread");
 
-	if (find_row(rows, fd, (uint64_t)at, (uint64_t)at + len) == NULL)
+	if (find_row(rows, fd, (uint64_t)at, (uint64_t)at + len) == nullptr)
 		return real(fd, data, len, at);
 	errno = EIO;
 	return -1;

@@ -29,7 +29,7 @@ names_find(const struct names *n, const char *path)
 		if (strcmp(n->items[i].path, path) == 0)
 			return &n->items[i];
 	}
-	return NULL;
+	return nullptr;
 }
 
 void
@@ -70,5 +70,5 @@ path_is_in(const char *dir, const char *path)
 	size_t len = strlen(dir);
 
 	return strncmp(path, dir, len) == 0 && path[len] == '/' &&
-	       strchr(path + len + 1, '/') == NULL;
+	       strchr(path + len + 1, '/') == nullptr;
 }

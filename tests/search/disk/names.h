@@ -6,7 +6,6 @@
 #ifndef DISK_NAMES_H
 #define DISK_NAMES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define PATH_SIZE 200
@@ -24,7 +23,7 @@ struct names {
 	size_t cap;
 };
 
-/* NULL: it is not there. */
+/* Null: it is not there. */
 struct name *names_find(const struct names *n, const char *path);
 void names_put(struct names *n, const char *path, struct file *file);
 void names_take(struct names *n, const char *path);

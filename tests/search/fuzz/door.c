@@ -89,11 +89,11 @@ stream_end(struct inbound_stream *s)
 void
 inbound_close(struct inbound *in)
 {
-	if (in == NULL)
+	if (in == nullptr)
 		return;
-	while (in->streams != NULL)
+	while (in->streams != nullptr)
 		stream_end(in->streams);
-	while (in->open != NULL)
+	while (in->open != nullptr)
 		request_free(in->open);
 	mem_free(in);
 }
@@ -104,9 +104,9 @@ static int
 hex_digit(char c)
 {
 	static const char digits[] = "0123456789abcdef0123456789ABCDEF";
-	const char *at = c != '\0' ? strchr(digits, c) : NULL;
+	const char *at = c != '\0' ? strchr(digits, c) : nullptr;
 
-	return at != NULL ? (int)((at - digits) % 16) : -1;
+	return at != nullptr ? (int)((at - digits) % 16) : -1;
 }
 
 /* Percent-decode in place. False for a NUL, which the gate refuses. */
@@ -137,12 +137,13 @@ parse_query(char *at, struct pairs *p)
 	char *value;
 	char *end;
 
-	for (; at != NULL && *at != '\0' && p->count < PAIRS_MOST; at = end) {
+	for (; at != nullptr && *at != '\0' && p->count < PAIRS_MOST;
+	     at = end) {
 		end = strchr(at, '&');
-		if (end != NULL)
+		if (end != nullptr)
 			*end++ = '\0';
 		value = strchr(at, '=');
-		if (value != NULL)
+		if (value != nullptr)
 			*value++ = '\0';
 		else
 			value = at + strlen(at);
@@ -161,12 +162,12 @@ parse_headers(char *line, struct pairs *p)
 	char *colon;
 	char *end;
 
-	for (; line != NULL && p->count < PAIRS_MOST; line = end) {
+	for (; line != nullptr && p->count < PAIRS_MOST; line = end) {
 		end = strchr(line, '\n');
-		if (end != NULL)
+		if (end != nullptr)
 			*end++ = '\0';
 		colon = strstr(line, ": ");
-		if (colon == NULL)
+		if (colon == nullptr)
 			continue;
 		*colon = '\0';
 		p->names[p->count] = line;
@@ -198,7 +199,7 @@ parse(struct inbound_request *r)
 	char *target = strchr(r->head, ' ');
 	char *query;
 
-	if (target == NULL || headers == NULL || headers < target)
+	if (target == nullptr || headers == nullptr || headers < target)
 		return false;
 	*target++ = '\0';
 	*headers++ = '\0';
@@ -207,7 +208,7 @@ parse(struct inbound_request *r)
 		return false;
 	r->url = mem_strdup(target);
 	query = strchr(target, '?');
-	if (query != NULL)
+	if (query != nullptr)
 		*query++ = '\0';
 	r->path = target;
 	parse_headers(headers, &r->headers);
@@ -223,14 +224,14 @@ door_knock(struct inbound *in, struct slice text)
 	struct inbound_request *r = mem_alloc(1, sizeof *r);
 	const uint8_t *end = memmem(text.data, text.len, "\n\n", 2);
 	size_t head_len =
-		end != NULL ? (size_t)(end - text.data) + 1 : text.len;
-	struct bytes body = {.data = NULL};
+		end != nullptr ? (size_t)(end - text.data) + 1 : text.len;
+	struct bytes body = {};
 
 	r->in = in;
 	r->next = in->open;
 	in->open = r;
 	r->head = fuzz_text((struct slice){text.data, head_len});
-	if (end != NULL)
+	if (end != nullptr)
 		fuzz_put_right(&body, (struct slice){end + 2,
 						     text.len - head_len - 1});
 	r->body = mem_dup(body.data, body.len); /* Exactly so long. */
@@ -256,12 +257,12 @@ inbound_port(const struct inbound *in)
 void
 inbound_run(struct inbound *in)
 {
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 	struct inbound_stream *next;
 	struct inbound_stream *s;
 	bool more;
 
-	for (s = in->streams; s != NULL; s = next) {
+	for (s = in->streams; s != nullptr; s = next) {
 		next = s->next;
 		out.len = 0;
 		more = s->more(s->user, &out);
@@ -317,7 +318,7 @@ inbound_query(const struct inbound_request *r, const char *name)
 		if (strcmp(r->query.names[i], name) == 0)
 			return r->query.values[i];
 	}
-	return NULL;
+	return nullptr;
 }
 
 const char *
@@ -326,10 +327,10 @@ inbound_query_next(const struct inbound_request *r, const char *last,
 {
 	size_t i = 0;
 
-	while (last != NULL && r->query.names[i++] != last)
+	while (last != nullptr && r->query.names[i++] != last)
 		continue;
 	if (i == r->query.count)
-		return NULL;
+		return nullptr;
 	*value = r->query.values[i];
 	return r->query.names[i];
 }
@@ -357,7 +358,7 @@ inbound_header(const struct inbound_request *r, const char *name)
 		if (strcasecmp(r->headers.names[i], name) == 0)
 			return r->headers.values[i];
 	}
-	return NULL;
+	return nullptr;
 }
 
 struct slice
@@ -395,7 +396,7 @@ void
 inbound_take_body(struct inbound_request *r, struct bytes *to)
 {
 	*to = (struct bytes){(uint8_t *)r->body, r->body_len, r->body_len};
-	r->body = NULL;
+	r->body = nullptr;
 	r->body_len = 0;
 }
 
@@ -432,7 +433,7 @@ inbound_certified(const struct inbound_request *r, struct validity *validity)
 {
 	(void)r;
 	(void)validity;
-	return NULL;
+	return nullptr;
 }
 
 enum who_scope
@@ -498,8 +499,8 @@ inbound_add_header(struct inbound_request *r, const char *name,
 		   const char *value)
 {
 	(void)r;
-	assert(strpbrk(name, "\r\n:") == NULL);
-	assert(strpbrk(value, "\r\n") == NULL);
+	assert(strpbrk(name, "\r\n:") == nullptr);
+	assert(strpbrk(value, "\r\n") == nullptr);
 }
 
 void
@@ -522,7 +523,7 @@ inbound_reply(struct inbound_request *r, int status, const char *type,
 	      struct bytes *body)
 {
 	assert(status >= 200 && status < 600);
-	if (type != NULL && strstr(type, "json") != NULL && body->len > 0)
+	if (type != nullptr && strstr(type, "json") != nullptr && body->len > 0)
 		assert(bytes_is_utf8(body->data, body->len));
 	api_answered(r->in->node, r, status);
 	bytes_close(body);

@@ -86,9 +86,9 @@ char *
 fuzz_path(const char *name)
 {
 	const char *dir = getenv("FUZZ_DIR");
-	struct bytes path = {.data = NULL};
+	struct bytes path = {};
 
-	bytes_printf(&path, "%s/fuzz-%ld-%s", dir != NULL ? dir : "/dev/shm",
+	bytes_printf(&path, "%s/fuzz-%ld-%s", dir != nullptr ? dir : "/dev/shm",
 		     (long)getpid(), name);
 	bytes_append_char(&path, '\0');
 	return (char *)path.data;
@@ -114,7 +114,7 @@ remove_files(void)
 {
 	size_t i;
 
-	for (i = 0; i < FILES_MOST && files[i].name != NULL; i++) {
+	for (i = 0; i < FILES_MOST && files[i].name != nullptr; i++) {
 		unlink(files[i].path);
 		mem_free(files[i].path);
 	}
@@ -125,12 +125,12 @@ fuzz_file(const char *name, struct slice data)
 {
 	size_t i;
 
-	for (i = 0; files[i].name != NULL; i++) {
+	for (i = 0; files[i].name != nullptr; i++) {
 		if (strcmp(files[i].name, name) == 0)
 			break;
 	}
 	assert(i < FILES_MOST);
-	if (files[i].name == NULL) {
+	if (files[i].name == nullptr) {
 		if (i == 0)
 			atexit(remove_files);
 		files[i] = (struct file){name, fuzz_path(name)};
@@ -145,10 +145,10 @@ put_number(struct bytes *out, struct slice line, const char *key, uint64_t n)
 {
 	const uint8_t *at =
 		line.len > 0 ? memmem(line.data, line.len, key, strlen(key))
-			     : NULL;
+			     : nullptr;
 	const uint8_t *end = line.data + line.len;
 
-	if (at == NULL) {
+	if (at == nullptr) {
 		bytes_append(out, line.data, line.len);
 		return;
 	}
@@ -164,12 +164,12 @@ void
 fuzz_put_right(struct bytes *out, struct slice body)
 {
 	const uint8_t *newline =
-		body.len > 0 ? memchr(body.data, '\n', body.len) : NULL;
-	struct bytes once = {.data = NULL};
+		body.len > 0 ? memchr(body.data, '\n', body.len) : nullptr;
+	struct bytes once = {};
 	struct slice line = body;
-	struct slice rest = {NULL, 0};
+	struct slice rest = {nullptr, 0};
 
-	if (newline != NULL) {
+	if (newline != nullptr) {
 		line.len = (size_t)(newline - body.data) + 1;
 		rest = (struct slice){newline + 1, body.len - line.len};
 	}

@@ -84,7 +84,7 @@ int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct slice in = {data, size};
-	struct bytes body = {.data = NULL};
+	struct bytes body = {};
 	struct peer_message m;
 	struct rk_error err;
 

@@ -43,12 +43,13 @@ check_line(const struct crontab *t, const struct crontab_line *line)
 	const struct crontab_job *job;
 	struct rk_error err;
 
-	if (line->kind != LINE_JOB || crontab_refusal(t, line) != NULL)
+	if (line->kind != LINE_JOB || crontab_refusal(t, line) != nullptr)
 		return;
 	assert(rk_key_check(line->name, &err) == RK_OK);
-	assert(crontab_find_line(t, line->user, line->command, NOW_MS) != NULL);
+	assert(crontab_find_line(t, line->user, line->command, NOW_MS) !=
+	       nullptr);
 	job = crontab_find_job(t, line->name);
-	assert(job != NULL && job->timetable.count > 0);
+	assert(job != nullptr && job->timetable.count > 0);
 	check_job(&job->timetable);
 }
 
@@ -58,7 +59,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct crontab t;
 
 	zone_enter("Europe/Berlin");
-	crontab_parse(&t, "FILE", size % 2 == 0 ? "ann" : NULL,
+	crontab_parse(&t, "FILE", size % 2 == 0 ? "ann" : nullptr,
 		      fuzz_text((struct slice){data, size}), size);
 	for (size_t i = 0; i < t.line_count && i < LINES_MOST; i++)
 		check_line(&t, &t.lines[i]);

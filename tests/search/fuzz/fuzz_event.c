@@ -16,20 +16,20 @@ static void
 replay(struct slice in, struct bytes *out)
 {
 	struct drive d;
-	char *text = NULL;
+	char *text = nullptr;
 	size_t text_len = 0;
 	FILE *to = open_memstream(&text, &text_len);
 	const uint8_t *end;
 	size_t len;
 
-	assert(to != NULL);
+	assert(to != nullptr);
 	drive_init(&d, to);
 	while (in.len > 0) {
 		end = memchr(in.data, '\n', in.len);
-		len = end != NULL ? (size_t)(end - in.data) : in.len;
-		if (len > 0 && memmem(in.data, len, "\"core\"", 6) != NULL)
+		len = end != nullptr ? (size_t)(end - in.data) : in.len;
+		if (len > 0 && memmem(in.data, len, "\"core\"", 6) != nullptr)
 			drive_line(&d, (struct slice){in.data, len});
-		len += end != NULL;
+		len += end != nullptr;
 		in.data += len;
 		in.len -= len;
 	}
@@ -42,8 +42,8 @@ replay(struct slice in, struct bytes *out)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct bytes once = {.data = NULL};
-	struct bytes twice = {.data = NULL};
+	struct bytes once = {};
+	struct bytes twice = {};
 
 	replay((struct slice){data, size}, &once);
 	replay((struct slice){data, size}, &twice);

@@ -30,16 +30,16 @@ check_head(const struct head *h)
 	const char *end = head_decode(decoded, path, true);
 	size_t i;
 
-	if (head_check_path(path) == NULL)
+	if (head_check_path(path) == nullptr)
 		assert(decoded + strlen(decoded) + 1 == end);
 	mem_free(decoded);
 	for (i = 0; i < h->field_count; i++) {
 		text = h->fields[i].name;
 		assert(text.len > 0 && text.data[text.len] == ':');
-		assert(memchr(text.data, ' ', text.len) == NULL);
+		assert(memchr(text.data, ' ', text.len) == nullptr);
 		text = h->fields[i].value;
-		assert(memchr(text.data, '\r', text.len) == NULL);
-		assert(memchr(text.data, '\0', text.len) == NULL);
+		assert(memchr(text.data, '\r', text.len) == nullptr);
+		assert(memchr(text.data, '\0', text.len) == nullptr);
 	}
 }
 
@@ -66,15 +66,15 @@ read_body(struct body b, struct slice all, size_t have, struct outcome *o)
 static void
 check_body(const struct head *h, struct slice all, size_t first, size_t step)
 {
-	struct outcome whole = {.used = 0}, cut;
+	struct outcome whole = {}, cut;
 	struct body b;
 	size_t at;
 
-	if (head_body_init(&b, h) != NULL || !head_body_limit(&b, BODY_MOST))
+	if (head_body_init(&b, h) != nullptr || !head_body_limit(&b, BODY_MOST))
 		return;
 	read_body(b, all, all.len, &whole);
 	for (at = first; at < all.len; at += step) {
-		cut = (struct outcome){.used = 0};
+		cut = (struct outcome){};
 		read_body(b, all, at, &cut);
 		assert(cut.result == whole.result);
 		assert(cut.used == whole.used);
@@ -93,7 +93,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	const struct slice all = {data + empty, size - empty};
 	const size_t step = all.len / CUTS_MOST + 1;
 	const size_t first = hash_bytes(data, size) % step;
-	struct head_fault fault = {.why = NULL}, again;
+	struct head_fault fault = {}, again;
 	enum head_result result, early;
 	struct head h, part;
 	size_t at;
@@ -103,7 +103,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	result = head_read(all, &h, &fault);
 	/* What is decided early is not decided differently later. */
 	for (at = first + 1; at < all.len; at += step) {
-		again.why = NULL;
+		again.why = nullptr;
 		early = head_read((struct slice){all.data, at}, &part, &again);
 		assert(early == HEAD_SHORT ||
 		       (early == result && again.why == fault.why));

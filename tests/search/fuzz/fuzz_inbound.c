@@ -30,7 +30,7 @@ struct server {
 
 struct client {
 	int fd;
-	struct tls_client *tls; /* NULL: clear text. */
+	struct tls_client *tls; /* Null: clear text. */
 	struct bytes got;
 	bool is_closed;
 };
@@ -68,12 +68,12 @@ answer(struct inbound_request *r)
 	const char *host = inbound_header(r, "Host");
 
 	bytes_printf(text, "%d %s %s %s ", inbound_method(r), inbound_url(r),
-		     inbound_path(r), host != NULL ? host : "-");
+		     inbound_path(r), host != nullptr ? host : "-");
 	inbound_query_all(r, "a", text);
 	bytes_append(text, body.data, body.len);
-	if (inbound_query(r, "length") != NULL)
+	if (inbound_query(r, "length") != nullptr)
 		inbound_set_length(r, text->len);
-	if (inbound_query(r, "follow") != NULL) {
+	if (inbound_query(r, "follow") != nullptr) {
 		inbound_stream(r, 200, "text/plain", text, give_all, free_text);
 		return;
 	}
@@ -86,7 +86,7 @@ handle(void *context, struct inbound_request *r)
 {
 	struct server *s = context;
 
-	assert(s->held == NULL);
+	assert(s->held == nullptr);
 	if (inbound_method(r) == INBOUND_POST)
 		s->held = r;
 	else
@@ -106,7 +106,7 @@ route_of(void *context, enum inbound_method method, const char *path)
 static void
 server_open(struct server *s)
 {
-	static const char *const hosts[] = {"localhost", NULL};
+	static const char *const hosts[] = {"localhost", nullptr};
 	struct inbound_settings settings = {.host = "127.0.0.1",
 					    .max_connections = 8,
 					    .max_held_bytes = 1U << 20,
@@ -120,8 +120,8 @@ server_open(struct server *s)
 	struct tls_files files;
 	struct rk_error err;
 	const bool ok = rk_cert_new(dir, hosts, 0, &err) == RK_OK &&
-			trust_files_find(dir, NULL, NULL, NULL, false, &files,
-					 &err) == RK_OK &&
+			trust_files_find(dir, nullptr, nullptr, nullptr, false,
+					 &files, &err) == RK_OK &&
 			trust_open(&files, &settings.trust, &err) == RK_OK &&
 			inbound_open(&settings, &s->in, &err) == RK_OK;
 
@@ -141,8 +141,8 @@ static void
 client_read(struct client *c)
 {
 	uint8_t *to = bytes_reserve(&c->got, 65536);
-	const ssize_t n = c->tls != NULL ? tls_client_recv(c->tls, to, 65536)
-					 : recv(c->fd, to, 65536, 0);
+	const ssize_t n = c->tls != nullptr ? tls_client_recv(c->tls, to, 65536)
+					    : recv(c->fd, to, 65536, 0);
 
 	if (n > 0)
 		c->got.len += (size_t)n;
@@ -160,8 +160,8 @@ settle(struct server *s, struct client *c)
 		if (is_readable(inbound_fd(s->in)) ||
 		    inbound_timeout_ms(s->in) == 0) {
 			inbound_run(s->in);
-		} else if ((r = s->held) != NULL) {
-			s->held = NULL;
+		} else if ((r = s->held) != nullptr) {
+			s->held = nullptr;
 			answer(r);
 		} else if (!c->is_closed && is_readable(c->fd)) {
 			client_read(c);
@@ -175,7 +175,7 @@ settle(struct server *s, struct client *c)
 static struct client
 talk(struct server *s, struct slice text, size_t piece, bool is_tls)
 {
-	struct client c = {.tls = NULL};
+	struct client c = {};
 	size_t at = 0, len;
 	int ends[2];
 	ssize_t n;
@@ -223,7 +223,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	const uint64_t hash = hash_bytes(data, size);
 	struct client whole, cut;
 
-	if (s.in == NULL)
+	if (s.in == nullptr)
 		server_open(&s);
 	whole = talk(&s, text, size, false);
 	/* The server's part of a handshake is random. */

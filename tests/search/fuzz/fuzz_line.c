@@ -20,14 +20,14 @@ check(const uint8_t *text, size_t len, bool may_repeat)
 	if (!line_scan(text, len, may_repeat, &line))
 		return;
 	complaint = line_oracle_complaint(text, &line);
-	if (complaint == NULL && line.repeat != 0 && !may_repeat)
+	if (complaint == nullptr && line.repeat != 0 && !may_repeat)
 		complaint = "it repeats where it may not";
 	/* Behind itself, where all that may be passed over is. */
-	if (complaint == NULL &&
+	if (complaint == nullptr &&
 	    (!line_scan_next(text, len, may_repeat, &line) ||
-	     line_oracle_complaint(text, &line) != NULL))
+	     line_oracle_complaint(text, &line) != nullptr))
 		complaint = "not behind another";
-	if (complaint == NULL)
+	if (complaint == nullptr)
 		return;
 	fprintf(stderr, "accepted, but %s\n", complaint);
 	abort();
@@ -39,8 +39,8 @@ round_trip(const uint8_t *data, size_t size)
 {
 	struct rk_entry entry = {
 		.index = 1, .term = 1, .data = data, .len = size};
-	struct bytes text = {.data = NULL};
-	struct bytes back = {.data = NULL};
+	struct bytes text = {};
+	struct bytes back = {};
 	struct line line;
 
 	line_encode(&text, &entry);

@@ -13,8 +13,8 @@
 static void
 check(const struct configuration *c, const struct addresses *a)
 {
-	struct bytes once = {.data = NULL};
-	struct bytes twice = {.data = NULL};
+	struct bytes once = {};
+	struct bytes twice = {};
 	struct configuration again;
 	struct addresses addresses;
 	struct rk_error err;

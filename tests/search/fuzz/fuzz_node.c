@@ -108,14 +108,14 @@ play(struct node *n, struct slice in)
 
 	while (in.len > 0 && n->ending.fatal.code == RK_OK) {
 		end = memchr(in.data, 0xff, in.len);
-		len = end != NULL ? (size_t)(end - in.data) : in.len;
+		len = end != nullptr ? (size_t)(end - in.data) : in.len;
 		if (len > 0 && in.data[0] == 0xfe)
 			pass(n, len > 1 ? in.data[1] * 16U : 1500);
 		else
 			door_knock(n->in, (struct slice){in.data, len});
 		for (i = 0; i < 4; i++)
 			pass(n, 1);
-		len += end != NULL;
+		len += end != nullptr;
 		in.data += len;
 		in.len -= len;
 	}

@@ -32,7 +32,7 @@ static struct bytes
 describe(const struct message *m)
 {
 	struct event ev = {.type = EVENT_RECEIVE, .as.receive = m};
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 
 	event_text_step(&text, 2, &ev);
 	return text;
@@ -43,7 +43,7 @@ static void
 check_again(const struct peer_message *m)
 {
 	struct peer_identity sender = two;
-	struct bytes body = {.data = NULL};
+	struct bytes body = {};
 	struct bytes before = describe(&m->message);
 	struct bytes after;
 	struct peer_message again;
@@ -51,7 +51,7 @@ check_again(const struct peer_message *m)
 
 	sender.incarnation = m->incarnation;
 	sender.id = m->message.from;
-	sender.expects = m->expects[0] != '\0' ? m->expects : NULL;
+	sender.expects = m->expects[0] != '\0' ? m->expects : nullptr;
 	peer_encode(&body, &sender, &m->message, m->body);
 	bytes_append(&body, m->body.data, m->body.len);
 	rc = decode(m->message.type, fuzz_slice(&body), &again);

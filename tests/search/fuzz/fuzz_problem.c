@@ -27,7 +27,7 @@ static void
 read_back(enum problem_kind kind, struct slice in)
 {
 	char leader[LIMIT_URL_BYTES];
-	struct bytes body = {.data = NULL};
+	struct bytes body = {};
 	char *detail = fuzz_text(in);
 	struct rk_error err;
 

@@ -19,8 +19,8 @@ assert_same(struct bytes *once, struct bytes *twice)
 static void
 check_head(struct slice text)
 {
-	struct bytes once = {.data = NULL}, twice = {.data = NULL};
-	struct queue_head h = {.next = 0};
+	struct bytes once = {}, twice = {};
+	struct queue_head h = {};
 	rk_index last = 0;
 	bool is_read;
 
@@ -46,7 +46,7 @@ check_head(struct slice text)
 static void
 check_record(struct slice text)
 {
-	struct bytes once = {.data = NULL}, twice = {.data = NULL};
+	struct bytes once = {}, twice = {};
 	struct queue_record r, again;
 
 	queue_record_parse(&r, text);
@@ -65,8 +65,8 @@ check_record(struct slice text)
 static void
 check_lease(struct slice text)
 {
-	struct bytes once = {.data = NULL}, twice = {.data = NULL};
-	struct queue_lease l = {.index = 0};
+	struct bytes once = {}, twice = {};
+	struct queue_lease l = {};
 
 	queue_lease_parse(&l, text);
 	assert(l.batch > 0);

@@ -41,7 +41,7 @@ read_all(struct rk_reader *r)
 	if (rc == RK_OK && info.last >= info.first)
 		assert(last == info.last);
 	if (rk_reader_meta(r, &meta, &err) == RK_OK)
-		assert(meta.kind != NULL);
+		assert(meta.kind != nullptr);
 	what.from = -2;
 	last = 0;
 	rc = rk_reader_read(r, &what, look_at, &last, &err);

@@ -51,8 +51,8 @@ check_direct(struct slice all)
 	assert(fuzz_equal(fuzz_slice(&split.body), fuzz_slice(&whole.body)));
 	length = http_reply_header(&whole.reply, "Content-Length");
 	if (whole.reply.stage == HTTP_WHOLE && whole.reply.status == 200 &&
-	    http_reply_header(&whole.reply, "Transfer-Encoding") == NULL)
-		assert(strtoull(length, NULL, 10) == whole.body.len);
+	    http_reply_header(&whole.reply, "Transfer-Encoding") == nullptr)
+		assert(strtoull(length, nullptr, 10) == whole.body.len);
 	release(&whole);
 	release(&split);
 }

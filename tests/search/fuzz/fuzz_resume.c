@@ -22,7 +22,7 @@ check(struct resume_file *f)
 	rc = resume_file_save(f, &err);
 	assert(rc == RK_OK);
 	resume_file_close(f);
-	rc = resume_file_open(NULL, &again, &err);
+	rc = resume_file_open(nullptr, &again, &err);
 	assert(rc == RK_OK);
 	resume_file_close(&again);
 	assert(strcmp(again.session, f->session) == 0);
@@ -38,7 +38,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct resume_file f = {.path = path};
 	struct rk_error err;
 
-	if (resume_file_open(NULL, &f, &err) == RK_OK)
+	if (resume_file_open(nullptr, &f, &err) == RK_OK)
 		check(&f);
 	return 0;
 }

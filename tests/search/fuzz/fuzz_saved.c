@@ -32,7 +32,7 @@ static void
 read_saved(struct slice text)
 {
 	const char *path = fuzz_file("saved", text);
-	struct payload_sum sum = {0};
+	struct payload_sum sum = {};
 	const struct rk_saved_info *info;
 	struct rk_saved *s;
 	struct rk_error err;
@@ -66,8 +66,8 @@ put_right(struct bytes *out, struct slice line, struct slice payload)
 	const uint8_t *crc =
 		memmem(line.data, line.len, crc_key, strlen(crc_key));
 
-	if (size == NULL || rest == NULL || crc == NULL || rest < size ||
-	    crc < rest) {
+	if (size == nullptr || rest == nullptr || crc == nullptr ||
+	    rest < size || crc < rest) {
 		bytes_append(out, line.data, line.len);
 		return;
 	}
@@ -83,12 +83,12 @@ put_right(struct bytes *out, struct slice line, struct slice payload)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	const uint8_t *end = size > 0 ? memchr(data, '\n', size) : NULL;
-	struct bytes right = {.data = NULL};
+	const uint8_t *end = size > 0 ? memchr(data, '\n', size) : nullptr;
+	struct bytes right = {};
 	struct slice payload;
 
 	read_saved((struct slice){data, size});
-	if (end == NULL)
+	if (end == nullptr)
 		return 0;
 	payload = (struct slice){end + 1, (size_t)(data + size - end - 1)};
 	put_right(&right, (struct slice){data, (size_t)(end + 1 - data)},

@@ -33,7 +33,7 @@ static void
 scan(const struct bytes *data)
 {
 	struct log_recovered r;
-	struct sum sum = {0};
+	struct sum sum = {};
 	struct rk_error err;
 	const char *path = fuzz_file("1.seg", fuzz_slice(data));
 	uint64_t bytes = 0;
@@ -56,7 +56,7 @@ put_lines(uint8_t *record)
 				 .index = bytes_get_u64(record + 16),
 				 .term = bytes_get_u64(record + 24)};
 	uint32_t room = bytes_get_u32(record + 4);
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	size_t len;
 
 	if (entry.index == 0)
@@ -130,7 +130,7 @@ int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static const struct segment_head head = {.first_batch = 1, .node = 1};
-	struct bytes file = {0};
+	struct bytes file = {};
 
 	bytes_append(&file, data, size);
 	if (size > 0)

@@ -38,8 +38,8 @@ use(struct sessions *s, struct slice in)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct bytes once = {.data = NULL};
-	struct bytes twice = {.data = NULL};
+	struct bytes once = {};
+	struct bytes twice = {};
 	struct slice in = {data, size};
 	struct sessions *again;
 	struct sessions *s;

@@ -56,7 +56,7 @@ check(const struct rk_settings *settings)
 	rc = settings_read_all(settings, &one, &err);
 	assert(settings_read_all(copy, &two, &err) == rc);
 	if (rc == RK_OK) {
-		assert(core_settings_error(&one.core) == NULL);
+		assert(core_settings_error(&one.core) == nullptr);
 		compare_and_clear(&one.keep_rules, &two.keep_rules);
 		/* But for the padding at the end of the core's settings. */
 		assert(memcmp(&one, &two,

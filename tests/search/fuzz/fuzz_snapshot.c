@@ -14,8 +14,8 @@
 static void
 check(struct slice line)
 {
-	struct bytes once = {.data = NULL};
-	struct bytes twice = {.data = NULL};
+	struct bytes once = {};
+	struct bytes twice = {};
 	struct snapshot_header h;
 	struct snapshot_header again;
 	struct rk_error err;
@@ -38,12 +38,13 @@ int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static const char key[] = ",\"header_crc32c\":";
-	struct bytes right = {.data = NULL};
+	struct bytes right = {};
 	const uint8_t *end;
 
 	check((struct slice){data, size});
-	end = size > 0 ? memmem(data, size, key, strlen(key)) : NULL;
-	bytes_append(&right, data, end != NULL ? (size_t)(end - data) : size);
+	end = size > 0 ? memmem(data, size, key, strlen(key)) : nullptr;
+	bytes_append(&right, data,
+		     end != nullptr ? (size_t)(end - data) : size);
 	bytes_printf(&right, "%s%lu}\n", key,
 		     (unsigned long)crc32c(0, right.data, right.len));
 	check(fuzz_slice(&right));

@@ -45,7 +45,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	memset(members, 0, sizeof members);
 	while (rest.len > 0 && count < MEMBERS_MOST) {
 		end = memchr(rest.data, '\n', rest.len);
-		len = end != NULL ? (size_t)(end - rest.data) : rest.len;
+		len = end != nullptr ? (size_t)(end - rest.data) : rest.len;
 		if (status_read((struct slice){rest.data, len}, &roots[count],
 				&err) != RK_OK)
 			break;
@@ -53,7 +53,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			status_decode(roots[count], &members[count], &err) ==
 			RK_OK;
 		count++;
-		len += end != NULL;
+		len += end != nullptr;
 		rest.data += len;
 		rest.len -= len;
 	}

@@ -11,8 +11,8 @@
 static void
 check_base64(struct slice in)
 {
-	struct bytes plain = {.data = NULL};
-	struct bytes back = {.data = NULL};
+	struct bytes plain = {};
+	struct bytes back = {};
 
 	if (bytes_decode_base64(&plain, (const char *)in.data, in.len)) {
 		bytes_append_base64(&back, plain.data, plain.len);
@@ -32,7 +32,7 @@ check_base64(struct slice in)
 static void
 check_number(struct slice in)
 {
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	uint64_t n;
 
 	if (!bytes_parse_u64((const char *)in.data, in.len, UINT64_MAX, &n))
@@ -64,7 +64,7 @@ check_utf8(struct slice in)
 {
 	json_t *other = json_stringn((const char *)in.data, in.len);
 
-	assert(bytes_is_utf8(in.data, in.len) == (other != NULL));
+	assert(bytes_is_utf8(in.data, in.len) == (other != nullptr));
 	json_decref(other);
 }
 
@@ -72,8 +72,8 @@ check_utf8(struct slice in)
 static void
 check_json(struct slice in)
 {
-	struct bytes text = {.data = NULL};
-	struct bytes twice = {.data = NULL};
+	struct bytes text = {};
+	struct bytes twice = {};
 	struct rk_error err;
 	enum rk_code rc;
 	json_t *root;
@@ -83,7 +83,7 @@ check_json(struct slice in)
 		return;
 	}
 	/* jansson overlooks a NUL after a number or a word. */
-	assert(json_is_valid(in) || memchr(in.data, 0, in.len) != NULL);
+	assert(json_is_valid(in) || memchr(in.data, 0, in.len) != nullptr);
 	json_write_steal(&text, root);
 	rc = json_read(fuzz_slice(&text), text.len, &root, &err);
 	assert(rc == RK_OK);

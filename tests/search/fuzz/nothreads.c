@@ -33,7 +33,7 @@ writer_close(struct writer *w)
 {
 	struct writer_done done;
 
-	if (w == NULL)
+	if (w == nullptr)
 		return;
 	while (writer_poll(w, &done))
 		log_placement_close(&done.placement);
@@ -105,7 +105,7 @@ void
 janitor_submit(struct janitor *j, struct job *job)
 {
 	job->run(job);
-	job->next = NULL;
+	job->next = nullptr;
 	*j->last = job;
 	j->last = &job->next;
 }
@@ -113,12 +113,12 @@ janitor_submit(struct janitor *j, struct job *job)
 bool
 janitor_poll(struct janitor *j)
 {
-	bool any = j->ran != NULL;
+	bool any = j->ran != nullptr;
 	struct job *job;
 
-	while ((job = j->ran) != NULL) {
+	while ((job = j->ran) != nullptr) {
 		j->ran = job->next;
-		if (j->ran == NULL)
+		if (j->ran == nullptr)
 			j->last = &j->ran;
 		job->done(job);
 	}
@@ -128,7 +128,7 @@ janitor_poll(struct janitor *j)
 void
 janitor_close(struct janitor *j)
 {
-	if (j == NULL)
+	if (j == nullptr)
 		return;
 	janitor_poll(j);
 	mem_free(j);

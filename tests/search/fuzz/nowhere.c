@@ -27,9 +27,9 @@ outbound_open(struct outbound **out, struct rk_error *err)
 void
 outbound_close(struct outbound *out)
 {
-	if (out == NULL)
+	if (out == nullptr)
 		return;
-	while (out->calls != NULL)
+	while (out->calls != nullptr)
 		outbound_cancel(out->calls);
 	mem_free(out);
 }
@@ -94,9 +94,9 @@ outbound_start(struct outbound *out, const struct outbound_request *request)
 		.next = out->calls,
 		.user = request->user,
 		.done = request->done,
-		.payload = request->payload != NULL
+		.payload = request->payload != nullptr
 				   ? payload_ref(request->payload)
-				   : NULL,
+				   : nullptr,
 	};
 	out->calls = call;
 	return call;
@@ -136,7 +136,7 @@ outbound_reply_header(const struct outbound_call *call, const char *name)
 {
 	(void)call;
 	(void)name;
-	return NULL;
+	return nullptr;
 }
 
 bool

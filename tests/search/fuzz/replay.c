@@ -18,7 +18,7 @@ main(int argc, char **argv)
 
 	for (i = 1; i < argc; i++) {
 		in = fopen(argv[i], "re");
-		if (in == NULL) {
+		if (in == nullptr) {
 			perror(argv[i]);
 			return 1;
 		}

@@ -66,7 +66,7 @@ static const struct outcome {
 
 struct outbound_call {
 	struct outbound_request request;
-	const struct outcome *outcome; /* NULL: the call is not in flight. */
+	const struct outcome *outcome; /* Null: the call is not in flight. */
 	uint64_t began_ms;
 };
 
@@ -87,10 +87,10 @@ __wrap_outbound_start(struct outbound *out, const struct outbound_request *q)
 {
 	struct outbound_call *call = w.calls;
 
-	while (call->outcome != NULL)
+	while (call->outcome != nullptr)
 		call++;
 	*call = (struct outbound_call){*q, OUTCOME_OK, w.now_ms};
-	if (strstr(q->path, "limit=0") != NULL) { /* A probe. */
+	if (strstr(q->path, "limit=0") != nullptr) { /* A probe. */
 		if (q->url == w.hanging)
 			call->outcome = OUTCOME_HANGS;
 		return call;
@@ -103,7 +103,7 @@ __wrap_outbound_start(struct outbound *out, const struct outbound_request *q)
 	call->outcome = w.last;
 	w.effects += w.last->has_effect;
 	w.has_lasting |= w.last->is_lasting;
-	w.hanging = w.last->hangs ? q->url : NULL;
+	w.hanging = w.last->hangs ? q->url : nullptr;
 	return call;
 }
 
@@ -112,7 +112,7 @@ end(struct outbound_call *call, struct outbound_reply reply)
 {
 	reply.why = "why";
 	call->request.done(call->request.user, call, &reply);
-	call->outcome = NULL;
+	call->outcome = nullptr;
 }
 
 static void
@@ -124,7 +124,7 @@ answer(struct outbound_call *call)
 	struct outbound_reply reply = o->reply;
 
 	if (o->is_problem && body->len == 0)
-		problem_encode(body, o->problem, "detail", o->leader, NULL);
+		problem_encode(body, o->problem, "detail", o->leader, nullptr);
 	if (o->is_problem)
 		reply.status = problem_status(o->problem);
 	reply.body = (struct slice){body->data, body->len};
@@ -147,17 +147,17 @@ due_ms(const struct outbound_call *call)
 void
 __wrap_client_wait(struct client *c, uint64_t until_ms)
 {
-	struct outbound_call *call, *first = NULL;
+	struct outbound_call *call, *first = nullptr;
 
 	for (call = w.calls; call < w.calls + LEN(w.calls); call++) {
-		if (call->outcome != NULL && due_ms(call) <= until_ms) {
+		if (call->outcome != nullptr && due_ms(call) <= until_ms) {
 			until_ms = due_ms(call);
 			first = call;
 		}
 	}
 	if (until_ms > w.now_ms)
 		w.now_ms = until_ms;
-	if (first != NULL)
+	if (first != nullptr)
 		answer(first);
 }
 
@@ -184,7 +184,7 @@ __wrap_outbound_reply_header(const struct outbound_call *call, const char *name)
 {
 	return strcmp(name, "Raft-Node") == 0 && !call->outcome->is_stranger
 		       ? "1"
-		       : NULL;
+		       : nullptr;
 }
 
 uint64_t
@@ -244,7 +244,7 @@ broken_rule(const struct client_request *q, enum rk_code rc)
 	size_t i;
 
 	for (i = 0; i < LEN(w.calls); i++) {
-		if (w.calls[i].outcome != NULL)
+		if (w.calls[i].outcome != nullptr)
 			return "a request is left in flight";
 	}
 	if (w.effects > 0 && rc && rc != RK_UNKNOWN)
@@ -258,10 +258,10 @@ broken_rule(const struct client_request *q, enum rk_code rc)
 	if (rc && q->is_fenced && !q->may_be_blocked && !w.has_lasting &&
 	    (w.last == OUTCOME_OK || w.now_ms < START_MS + TIMEOUT_MS / 2))
 		return "it fails, although the faults pass";
-	return NULL;
+	return nullptr;
 }
 
-/* Make one call. Returns the rule that it breaks, or NULL. */
+/* Make one call. Returns the rule that it breaks, or null. */
 static const char *
 call_once(unsigned depth)
 {
@@ -290,7 +290,7 @@ call_once(unsigned depth)
 			 "http://127.0.0.%zu:1", i + 1);
 		c.endpoints[c.endpoint_count++].is_given = true;
 	}
-	rc = client_call(&c, &q, NULL, &err);
+	rc = client_call(&c, &q, nullptr, &err);
 	story_add("; result %d after %d ms", rc, (int)(w.now_ms - START_MS));
 	return broken_rule(&q, rc);
 }
@@ -299,20 +299,20 @@ int
 main(void)
 {
 	const unsigned most = 3 + choices_deeper();
-	const char *rule = NULL;
+	const char *rule = nullptr;
 	unsigned long calls = 0;
 	unsigned depth;
 
-	for (depth = 1; depth <= most && rule == NULL; depth++) {
+	for (depth = 1; depth <= most && rule == nullptr; depth++) {
 		do {
 			rule = call_once(depth);
 			calls++;
-		} while (rule == NULL && choices_next());
+		} while (rule == nullptr && choices_next());
 	}
 	printf("1..1\n%sok 1 - client_call() keeps its rules for %u attempts\n",
-	       rule != NULL ? "not " : "", most);
-	if (rule != NULL)
+	       rule != nullptr ? "not " : "", most);
+	if (rule != nullptr)
 		printf("# %s\n# %s\n", rule, story_text());
 	printf("# %lu calls\n", calls);
-	return rule != NULL;
+	return rule != nullptr;
 }

@@ -45,7 +45,7 @@ choices_deeper(void)
 {
 	const char *text = getenv("DEEPER");
 
-	return text != NULL ? (unsigned)strtoul(text, NULL, 10) : 0;
+	return text != nullptr ? (unsigned)strtoul(text, nullptr, 10) : 0;
 }
 
 void

@@ -9,8 +9,6 @@
 #ifndef MODEL_CHOICES_H
 #define MODEL_CHOICES_H
 
-#include <stdbool.h>
-
 /* A number below `count`. */
 unsigned choose(unsigned count);
 

@@ -80,7 +80,7 @@ static struct {
 	size_t len; /* Of its input. */
 	enum input_kind kind;
 	bool has_started_second;
-	const char *broken; /* A rule; NULL: none. */
+	const char *broken; /* A rule; null: none. */
 	struct input input;
 	jmp_buf killed;
 } run;
@@ -103,7 +103,7 @@ find_row(const char *session, uint64_t least_seq, uint64_t most_seq)
 		    strcmp(r->session, session) == 0)
 			return r;
 	}
-	return NULL;
+	return nullptr;
 }
 
 static bool
@@ -111,7 +111,7 @@ has_expired(const char *session)
 {
 	const struct row *r = find_row(session, 0, UINT64_MAX);
 
-	return r != NULL && r->is_expired;
+	return r != nullptr && r->is_expired;
 }
 
 /* Apply the rows, up to one that is refused. */
@@ -127,7 +127,7 @@ apply(const struct row *rows, size_t count, struct rk_appended *done)
 		return;
 	for (r = rows; r < rows + count; r++) {
 		there = find_row(r->session, r->seq, r->seq);
-		if (there == NULL) {
+		if (there == nullptr) {
 			assert(w.count < LOG_MOST);
 			there = memcpy(&w.log[w.count++], r, sizeof *r);
 			done->replayed = false;
@@ -149,7 +149,7 @@ start_second_run(void)
 	story_add(" (a second run starts)");
 	if (setjmp(files_blocked) != 0)
 		return; /* It waits, and so is a later run. */
-	resume_open(NULL, NULL, &second);
+	resume_open(nullptr, nullptr, &second);
 	run.broken = "two runs use the file at a time";
 }
 
@@ -242,7 +242,7 @@ __wrap_rk_client_append_keyed(struct rk_client *c, const struct rk_batch *batch,
 	if (f->kills)
 		longjmp(run.killed, 1);
 	if (f->code)
-		*done = (struct rk_appended){.count = 0};
+		*done = (struct rk_appended){};
 	done->replayed &= done->count > 0;
 	return err->code = f->code                      ? f->code
 			   : done->count < batch->count ? RK_REJECTED
@@ -272,7 +272,7 @@ enum rk_code
 __wrap_rk_client_last_seq(struct rk_client *c, const char *session,
 			  uint64_t *seq, struct rk_error *err)
 {
-	*seq = find_row(session, 0, UINT64_MAX) != NULL;
+	*seq = find_row(session, 0, UINT64_MAX) != nullptr;
 	return has_expired(session) ? RK_REJECTED : RK_OK;
 }
 
@@ -323,7 +323,7 @@ append_all(size_t most)
 {
 	static const struct rk_keyed keyed;
 	struct resume r = {.file.path = FILES_PATH};
-	struct cmd_signals signals = {.count = 0};
+	struct cmd_signals signals = {};
 	struct rk_data entries[LEN(LINES)];
 	struct rk_appended done;
 	struct rk_error err;
@@ -331,18 +331,18 @@ append_all(size_t most)
 	size_t count, skip;
 	rk_index there;
 
-	resume_open(NULL, NULL, &r);
+	resume_open(nullptr, nullptr, &r);
 	resume_watch(&r, &run.input, setting.has_condition);
 	while (!rc && (count = input_take(&run.input, &signals, entries, most,
 					  SIZE_MAX)) > 0) {
-		struct rk_batch batch = {.count = 0};
+		struct rk_batch batch = {};
 
 		rc = resume_skip(&r, entries, &count, &skip, &err);
 		if (rc || skip == count)
 			continue;
 		batch.entries = entries + skip;
 		batch.count = count - skip;
-		rc = resume_append(&r, NULL, &batch, &keyed, NULL, &done,
+		rc = resume_append(&r, nullptr, &batch, &keyed, nullptr, &done,
 				   &there, &err);
 		if (resume_save(&r, &err))
 			abort();
@@ -388,7 +388,7 @@ count_lines(size_t len)
 static bool
 file_has(const char *line)
 {
-	return strstr(w.file, line) != NULL;
+	return strstr(w.file, line) != nullptr;
 }
 
 /* Whether the log has a whole line that the file does not count. */
@@ -397,7 +397,7 @@ has_unconfirmed(void)
 {
 	const char *number = strchr(strstr(w.file, "acknowledged "), ' ');
 
-	return has_lines(strtoul(number, NULL, 10) + 1);
+	return has_lines(strtoul(number, nullptr, 10) + 1);
 }
 
 /* Run with `len` bytes of input, and at most `most` entries in a request. */
@@ -415,7 +415,7 @@ run_once(enum input_kind kind, size_t len, size_t most)
 		w.may_repeat = w.may_refuse = true;
 	files_reset(w.file);
 	files_set_input(kind, TEXT, len);
-	input_open(&run.input, NULL, FILES_INPUT_FD, '\n', false);
+	input_open(&run.input, nullptr, FILES_INPUT_FD, '\n', false);
 	rc = append_or_die(most);
 	input_close(&run.input);
 	files_get(w.file);
@@ -460,7 +460,7 @@ static struct state {
 	struct world world;
 	size_t parent;
 	char *story; /* Of the run that has led here. */
-} * states;
+} *states;
 static size_t state_count, state_cap;
 
 #define SLOTS (1U << 22)
@@ -497,7 +497,7 @@ is_right(size_t state)
 {
 	const struct row *r;
 
-	if (run.broken == NULL)
+	if (run.broken == nullptr)
 		return true;
 	printf("# %s\n", run.broken);
 	tell(state);
@@ -576,7 +576,7 @@ condition_is_checked_once(void)
 		story_clear();
 		if (run_once(kind, 1 + choose(TEXT_BYTES), LEN(LINES)))
 			run.broken = "the run fails";
-	} while (run.broken == NULL && choices_next());
+	} while (run.broken == nullptr && choices_next());
 	return is_right(0);
 }
 

@@ -25,7 +25,7 @@ static struct inode {
 } inodes[INODES_MOST];
 
 static size_t inode_count, fd_count;
-static struct inode *named[2];            /* ck and ck.new; or NULL. */
+static struct inode *named[2];            /* ck and ck.new; or null. */
 static struct inode *opened[INODES_MOST]; /* By descriptor. */
 
 static struct {
@@ -59,9 +59,9 @@ void
 files_reset(const char text[FILES_TEXT_BYTES])
 {
 	inode_count = fd_count = 0;
-	named[0] = text[0] != '\0' ? inode_new() : NULL;
-	named[1] = NULL;
-	if (named[0] != NULL)
+	named[0] = text[0] != '\0' ? inode_new() : nullptr;
+	named[1] = nullptr;
+	if (named[0] != nullptr)
 		memcpy(named[0]->text, text, FILES_TEXT_BYTES);
 }
 
@@ -69,7 +69,7 @@ void
 files_get(char text[FILES_TEXT_BYTES])
 {
 	memset(text, 0, FILES_TEXT_BYTES);
-	if (named[0] != NULL)
+	if (named[0] != nullptr)
 		memcpy(text, named[0]->text, FILES_TEXT_BYTES);
 }
 
@@ -86,11 +86,11 @@ __wrap_open(const char *path, int flags, ...)
 {
 	struct inode **name = name_of(path);
 
-	if (*name != NULL && (flags & O_EXCL) != 0)
+	if (*name != nullptr && (flags & O_EXCL) != 0)
 		return fail(EEXIST);
-	if (*name == NULL && (flags & O_CREAT) == 0)
+	if (*name == nullptr && (flags & O_CREAT) == 0)
 		return fail(ENOENT);
-	if (*name == NULL)
+	if (*name == nullptr)
 		*name = inode_new();
 	assert(fd_count < INODES_MOST);
 	opened[fd_count] = *name;
@@ -144,14 +144,14 @@ int
 __wrap_rename(const char *from, const char *to)
 {
 	*name_of(to) = *name_of(from);
-	*name_of(from) = NULL;
+	*name_of(from) = nullptr;
 	return 0;
 }
 
 static int
 describe(const struct inode *inode, struct stat *st)
 {
-	if (inode == NULL)
+	if (inode == nullptr)
 		return fail(ENOENT);
 	*st = (struct stat){.st_ino = (ino_t)(inode - inodes)};
 	return 0;

@@ -5,7 +5,6 @@
 #define MODEL_RESUME_FILES_H
 
 #include <setjmp.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #define FILES_PATH       "ck"

@@ -40,7 +40,7 @@ archive_read(struct archive *a, struct rk_client *c)
 	const struct rk_read what = {.from = (int64_t)a->log.count + 1,
 				     .types = REPLICA_TYPES,
 				     .repeats = true};
-	const struct rk_key_read all = {.latest = false};
+	const struct rk_key_read all = {};
 	struct rk_error err;
 
 	return rk_client_read_keys(c, &what, &all, on_entry, a, &err) == RK_OK;

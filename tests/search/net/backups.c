@@ -101,8 +101,8 @@ download(struct backups *b, struct download d, struct rk_client *from,
 
 	snprintf(path, sizeof path, "%s/backup%zu", d.cluster->dir, b->count++);
 	d.to = fopen(path, "we");
-	assert(d.to != NULL);
-	item->start_us = id == NULL ? clock_now_us() : 0;
+	assert(d.to != nullptr);
+	item->start_us = id == nullptr ? clock_now_us() : 0;
 	item->is_saved = !rk_client_snapshot_save(from, id, on_piece, &d, err);
 	fclose(d.to);
 	return item->is_saved;
@@ -118,16 +118,17 @@ on_listed(void *user, const struct rk_snapshot *snapshot)
 void
 backups_beside_expiry(struct backups *b, struct cluster *c, rk_index last)
 {
-	struct rk_snapshot oldest = {.index = 0};
+	struct rk_snapshot oldest = {};
 	struct rk_error err;
 
-	if (!download(b, (struct download){c, NULL, last}, c->calm, NULL, &err))
+	if (!download(b, (struct download){c, nullptr, last}, c->calm, nullptr,
+		      &err))
 		cluster_fail(c, "backup: it fails beside --keep: %s", err.text);
 	/* This one may be replaced meanwhile. */
 	if (!rk_client_snapshot_list(c->calm, on_listed, &oldest, &err) &&
 	    oldest.index != 0)
-		download(b, (struct download){c, NULL, 0}, c->calm, oldest.id,
-			 &err);
+		download(b, (struct download){c, nullptr, 0}, c->calm,
+			 oldest.id, &err);
 }
 
 /* ---- comparing ---- */
@@ -163,7 +164,7 @@ has_keys(const char *dir, const struct replica *log, rk_index at)
 	const struct rk_read what = {.types = 1U << RK_ENTRY_DATA |
 					      1U << RK_ENTRY_GONE};
 	const struct rk_key_read latest = {.latest = true};
-	rk_index newest[1 + KEYS_MOST] = {0};
+	rk_index newest[1 + KEYS_MOST] = {};
 	struct rk_reader *reader;
 	struct rk_error err;
 	enum rk_code rc;
@@ -181,13 +182,13 @@ has_keys(const char *dir, const struct replica *log, rk_index at)
 	return !rc;
 }
 
-/* What is wrong with the directory that backup `i` restores to; or NULL. */
+/* What is wrong with the directory that backup `i` restores to; or null. */
 static const char *
 find_fault(const struct backups *b, size_t i, const struct cluster *c,
 	   struct history *h, const struct replica *log)
 {
-	struct replica r = {.entries = NULL};
-	const char *fault = NULL;
+	struct replica r = {};
+	const char *fault = nullptr;
 	char dir[192];
 
 	snprintf(dir, sizeof dir, "%s/restored%zu", c->dir, i);
@@ -223,7 +224,7 @@ backups_check(struct backups *b, struct cluster *c, struct history *h,
 		if (!b->items[b->checked++].is_saved)
 			continue;
 		fault = find_fault(b, i, c, h, log);
-		if (fault != NULL)
+		if (fault != nullptr)
 			fail(c, i, fault);
 		else
 			b->restored++;

@@ -76,9 +76,9 @@ read_head(const char *text, struct call *call)
 	if (call->verb != CALL_CAS)
 		return true;
 	old = strchr(text + 4, ' ');
-	if (old != NULL)
+	if (old != nullptr)
 		call->old = answer_read(old + 1, strcspn(old + 1, " "));
-	return old != NULL;
+	return old != nullptr;
 }
 
 bool
@@ -92,7 +92,7 @@ call_read(const void *data, size_t len, struct call *call, struct payload *p)
 	memcpy(text, data, len);
 	text[len] = '\0';
 	name = strrchr(text, ' ');
-	return name != NULL && payload_read(name + 1, strlen(name + 1), p) &&
+	return name != nullptr && payload_read(name + 1, strlen(name + 1), p) &&
 	       read_head(text, call) && call_write(call, p, expected) == len &&
 	       memcmp(expected, data, len) == 0;
 }

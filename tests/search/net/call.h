@@ -9,7 +9,6 @@
 #ifndef NET_CALL_H
 #define NET_CALL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

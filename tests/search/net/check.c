@@ -28,7 +28,7 @@ static const char *const violation_names[] = {
 	[VIOLATION_RULE] = "rule",
 	[VIOLATION_GONE] = "gone",
 };
-_Static_assert(LEN(violation_names) == VIOLATION_COUNT, "name every violation");
+static_assert(LEN(violation_names) == VIOLATION_COUNT, "name every violation");
 
 const char *
 violation_name(enum violation v)
@@ -127,8 +127,8 @@ place_of(const struct checking *c, const struct payload *p)
 	struct place *place = bsearch(&key, c->places, c->place_count,
 				      sizeof c->places[0], by_payload);
 
-	if (place == NULL || place->op->payload.size_bytes != p->size_bytes)
-		return NULL;
+	if (place == nullptr || place->op->payload.size_bytes != p->size_bytes)
+		return nullptr;
 	return place;
 }
 
@@ -160,8 +160,8 @@ place_entries(const struct checking *c)
 		e = &c->log->entries[index - 1];
 		if (!e->is_data)
 			continue;
-		place = e->is_named ? place_of(c, &e->payload) : NULL;
-		if (place == NULL)
+		place = e->is_named ? place_of(c, &e->payload) : nullptr;
+		if (place == nullptr)
 			report(c, VIOLATION_INVENTED,
 			       "nobody appended what is at index %" PRIu64,
 			       index);
@@ -173,7 +173,7 @@ place_entries(const struct checking *c)
 			       place->index, index);
 		else
 			place->index = index;
-		if (place != NULL)
+		if (place != nullptr)
 			check_condition(c, place->op, index);
 	}
 }
@@ -209,14 +209,14 @@ is_same_call(const struct call *a, const struct call *b)
 static void
 check_answers(const struct checking *c)
 {
-	struct cells cells = {.value = {0}};
+	struct cells cells = {.value = {}};
 	const struct place *place;
 	const struct held *e;
 	uint64_t right;
 
 	for (e = c->log->entries; e < c->log->entries + c->log->count; e++) {
-		place = e->is_named ? place_of(c, &e->payload) : NULL;
-		if (place == NULL || e->key != 0)
+		place = e->is_named ? place_of(c, &e->payload) : nullptr;
+		if (place == nullptr || e->key != 0)
 			continue;
 		right = cells_apply(&cells, &e->call, &e->payload);
 		if (!is_same_call(&e->call, &place->op->call))
@@ -373,7 +373,7 @@ place_view(const struct checking *c, struct moment *m,
 {
 	const struct op *op = m->op;
 	bool is_new = op->level == RK_LINEARIZABLE;
-	rk_index from = is_new && earlier != NULL ? earlier->index : 0;
+	rk_index from = is_new && earlier != nullptr ? earlier->index : 0;
 	rk_index place = keys_place(c->log, op->key, from, op->index);
 
 	if (place == UINT64_MAX)
@@ -413,7 +413,7 @@ static void
 compare_moments(const struct checking *c, struct moment *starts,
 		struct moment *const *ends, size_t count)
 {
-	const struct moment *most = NULL;
+	const struct moment *most = nullptr;
 	struct moment *m;
 	size_t ended = 0;
 
@@ -421,12 +421,13 @@ compare_moments(const struct checking *c, struct moment *starts,
 		for (; ended < count && ends[ended]->end_us < m->op->start_us;
 		     ended++) {
 			if (!is_empty(ends[ended]->op) &&
-			    (most == NULL || ends[ended]->index > most->index))
+			    (most == nullptr ||
+			     ends[ended]->index > most->index))
 				most = ends[ended];
 		}
 		if (m->op->kind == OP_SEE)
 			place_view(c, m, most);
-		else if (most != NULL)
+		else if (most != nullptr)
 			check_moment(c, m, most);
 	}
 }
@@ -470,9 +471,9 @@ check_lease(const struct checking *c, const struct moment *moments,
 	rk_index index = keys_newest(log, log->entries[end - 1].key, end - 1);
 	const struct place *place =
 		index != 0 ? place_of(c, &log->entries[index - 1].payload)
-			   : NULL;
+			   : nullptr;
 
-	if (place == NULL || place->op->ttl_ms == 0)
+	if (place == nullptr || place->op->ttl_ms == 0)
 		report(c, VIOLATION_LEASE,
 		       "index %" PRIu64 " deletes what has no lease", end);
 	else if (known_us(moments, count, end) <
@@ -491,9 +492,9 @@ check_delivery(const struct checking *c, const struct moment *moments,
 	       size_t count, rk_index index)
 {
 	const struct held *e = &c->log->entries[index - 1];
-	struct place *place = e->is_named ? place_of(c, &e->payload) : NULL;
+	struct place *place = e->is_named ? place_of(c, &e->payload) : nullptr;
 
-	if (place == NULL || place->index != e->delivers ||
+	if (place == nullptr || place->index != e->delivers ||
 	    place->is_delivered) {
 		report(c, VIOLATION_DELAY,
 		       "index %" PRIu64

@@ -22,12 +22,12 @@ __attribute__((constructor)) static void
 find_file(void)
 {
 	const char *path = getenv("NET_CLOCK");
-	int fd = path != NULL ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+	int fd = path != nullptr ? open(path, O_RDONLY | O_CLOEXEC) : -1;
 	void *map;
 
 	if (fd < 0)
 		return;
-	map = mmap(NULL, sizeof *off_s, PROT_READ, MAP_SHARED, fd, 0);
+	map = mmap(nullptr, sizeof *off_s, PROT_READ, MAP_SHARED, fd, 0);
 	close(fd);
 	if (map != MAP_FAILED)
 		off_s = map;
@@ -38,7 +38,7 @@ read_clock(clockid_t id, struct timespec *to)
 {
 	if (syscall(SYS_clock_gettime, id, to) < 0)
 		return -1;
-	if (off_s != NULL &&
+	if (off_s != nullptr &&
 	    (id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE))
 		to->tv_sec += *off_s;
 	return 0;
@@ -53,10 +53,10 @@ clock_gettime(clockid_t id, struct timespec *to)
 IN_ITS_PLACE time_t
 time(time_t *to)
 {
-	struct timespec now = {.tv_sec = 0};
+	struct timespec now = {};
 
 	read_clock(CLOCK_REALTIME, &now);
-	if (to != NULL)
+	if (to != nullptr)
 		*to = now.tv_sec;
 	return now.tv_sec;
 }
@@ -64,7 +64,7 @@ time(time_t *to)
 IN_ITS_PLACE int
 gettimeofday(struct timeval *restrict to, void *restrict zone)
 {
-	struct timespec now = {.tv_sec = 0};
+	struct timespec now = {};
 
 	(void)zone;
 	if (read_clock(CLOCK_REALTIME, &now) < 0)

@@ -128,7 +128,7 @@ cluster_shell(const struct cluster *c, const char *format, ...)
 	assert(pid >= 0);
 	if (pid == 0) {
 		if (!c->has_nginx || wires_enter(WIRES_OUTSIDE))
-			execl("/bin/sh", "sh", "-c", command, (char *)NULL);
+			execl("/bin/sh", "sh", "-c", command, (char *)nullptr);
 		_exit(127);
 	}
 	return pid;
@@ -194,7 +194,7 @@ compose(const struct cluster *c, const struct member *m, struct command *to)
 	const char *word;
 	int len;
 
-	*to = (struct command){.count = 0};
+	*to = (struct command){};
 	wires_address(m->id, address);
 	add(to, "%s/raft-node",
 	    m->is_released ? RELEASED_PROGRAMS : c->programs);
@@ -228,7 +228,7 @@ compose(const struct cluster *c, const struct member *m, struct command *to)
 		add(to, "--witness");
 		return;
 	}
-	for (word = c->machine != NULL ? c->machine : ""; *word != '\0';
+	for (word = c->machine != nullptr ? c->machine : ""; *word != '\0';
 	     word += len + (word[len] == '\n')) {
 		len = (int)strcspn(word, "\n");
 		add(to, "%.*s", len, word);
@@ -236,7 +236,7 @@ compose(const struct cluster *c, const struct member *m, struct command *to)
 }
 
 /* In the child. */
-_Noreturn static void
+[[noreturn]] static void
 serve(const struct cluster *c, const struct member *m)
 {
 	struct command command;
@@ -250,7 +250,7 @@ serve(const struct cluster *c, const struct member *m)
 	 * leave it. */
 	setsid();
 	if (!wires_enter(m->id) || prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 ||
-	    freopen(path, "a", stderr) == NULL ||
+	    freopen(path, "a", stderr) == nullptr ||
 	    dup2(STDERR_FILENO, STDOUT_FILENO) < 0 ||
 	    close_range(3, ~0U, CLOSE_RANGE_CLOEXEC) < 0)
 		_exit(126);
@@ -407,7 +407,7 @@ cluster_spare(struct cluster *c)
 		if (!m->is_in && (m->is_out || !m->was_member))
 			return m;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* One that is up and can be asked, if there is any. */
@@ -499,7 +499,7 @@ member_break_disk(struct cluster *c, struct member *m, const char *fault,
 		prctl(PR_SET_PDEATHSIG, SIGKILL);
 		execlp("strace", "strace", "-f", "-qq", "-o", "/dev/null", "-e",
 		       "trace=fdatasync", "-e", inject, "-p", pid,
-		       (char *)NULL);
+		       (char *)nullptr);
 		_exit(127);
 	}
 }
@@ -511,7 +511,7 @@ member_mend_disk(struct cluster *c, struct member *m)
 		return;
 	cluster_note(c, "mend disk of %" PRIu64, m->id);
 	kill(m->tracer, SIGTERM);
-	waitpid(m->tracer, NULL, 0);
+	waitpid(m->tracer, nullptr, 0);
 	m->tracer = 0;
 }
 
@@ -633,10 +633,10 @@ has_snapshot(const struct cluster *c, rk_id id, rk_index index)
 
 	path_of(c, id, "/data/snapshot", path);
 	dir = opendir(path);
-	while (dir != NULL && !has && (e = readdir(dir)) != NULL)
+	while (dir != nullptr && !has && (e = readdir(dir)) != nullptr)
 		has = fnmatch("*-*.json", e->d_name, 0) == 0 &&
-		      strtoull(e->d_name, NULL, 10) >= index;
-	if (dir != NULL)
+		      strtoull(e->d_name, nullptr, 10) >= index;
+	if (dir != nullptr)
 		closedir(dir);
 	return has;
 }

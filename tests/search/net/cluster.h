@@ -63,7 +63,7 @@ struct cluster {
 	uint64_t snapshot_logs;  /* --snapshot-logs-since-last */
 	uint64_t trailing;       /* --trailing-entries */
 	uint64_t slowness;       /* As of cluster_slowness(), at the start. */
-	const char *machine; /* Last words of a member, as lines; or NULL. */
+	const char *machine; /* Last words of a member, as lines; or null. */
 	bool has_clocks;     /* Members' wall clocks can be set. */
 	bool is_safe;        /* All speak TLS. */
 	bool is_far;         /* Members are DISTANCE_MS apart. */
@@ -155,7 +155,7 @@ void member_free_disk(struct cluster *c, struct member *m);
 /* Set its wall clock this far from the true one. */
 void member_set_clock(struct cluster *c, struct member *m, int64_t off_s);
 
-/* One that is no member and may become one; NULL: there is none. */
+/* One that is no member and may become one; null: there is none. */
 struct member *cluster_spare(struct cluster *c);
 
 /* By the word of those that answer soon: whether this one has a vote; whether

@@ -31,7 +31,7 @@ struct frame {
 };
 
 /* `ends` has the two ends of each cable side by side. */
-_Noreturn static void
+[[noreturn]] static void
 relay(struct pollfd *ends, size_t count)
 {
 	struct frame *ring = mem_alloc(FRAMES_MOST, sizeof ring[0]), *f;

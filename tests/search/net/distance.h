@@ -6,7 +6,6 @@
 #ifndef NET_DISTANCE_H
 #define NET_DISTANCE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* A round trip between two members, which passes four cables. */

@@ -70,7 +70,7 @@ dumps_end(struct dumps *d, struct cluster *c, bool is_well)
 	cluster_fail(c, "dump: number %zu fails, although the cluster is well",
 		     i);
 	waitpid(cluster_shell(c, "sed 's/^/# /' '%s/dump%zu.said'", c->dir, i),
-		NULL, 0);
+		nullptr, 0);
 }
 
 /* Whether the entry may have been gone at that time. */
@@ -136,7 +136,7 @@ compare(const struct dumps *d, size_t i, struct cluster *c,
 
 	snprintf(path, sizeof path, "%s/dump%zu", c->dir, i);
 	f = fopen(path, "re");
-	if (f == NULL) {
+	if (f == nullptr) {
 		cluster_fail(c, "dump: %s cannot be read", path);
 		return;
 	}

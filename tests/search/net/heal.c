@@ -18,7 +18,7 @@ status_of(const struct rk_cluster_status *s, rk_id id)
 		if (s->members[i].id == id)
 			return &s->members[i];
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* Whether the members are those that they should be. */
@@ -30,9 +30,9 @@ is_settled(const struct cluster *c, const struct rk_cluster_status *s)
 
 	for (m = c->members; m < c->members + c->count; m++) {
 		status = status_of(s, m->id);
-		if (m->is_in != (status != NULL))
+		if (m->is_in != (status != nullptr))
 			return false;
-		if (status != NULL && (!status->voter || status->joining))
+		if (status != nullptr && (!status->voter || status->joining))
 			return false;
 	}
 	return true;
@@ -49,7 +49,7 @@ cluster_is_voter(struct cluster *c, rk_id id)
 	if (rk_client_status(c->quick, &s, &err) != RK_OK)
 		return false;
 	status = status_of(s, id);
-	ok = s->leader != 0 && status != NULL && status->voter;
+	ok = s->leader != 0 && status != nullptr && status->voter;
 	rk_cluster_status_free(s);
 	return ok;
 }
@@ -66,8 +66,8 @@ cluster_is_settled(struct cluster *c)
 	/* The status shows a change before it is committed. A dry run waits for
 	 * its end. */
 	ok = s->leader != 0 && s->count >= c->first_count && is_settled(c, s) &&
-	     rk_client_member_promote(c->quick, s->leader, true, NULL, &err) ==
-		     RK_OK;
+	     rk_client_member_promote(c->quick, s->leader, true, nullptr,
+				      &err) == RK_OK;
 	rk_cluster_status_free(s);
 	return ok;
 }
@@ -82,7 +82,7 @@ settle(struct cluster *c, const struct rk_cluster_status *s)
 	for (m = c->members; m < c->members + c->count; m++) {
 		if (m->is_in || m->is_removed || !m->was_member)
 			continue;
-		if (status_of(s, m->id) == NULL)
+		if (status_of(s, m->id) == nullptr)
 			m->is_out = true;
 		else
 			(void)member_remove(c, m, true);
@@ -118,7 +118,7 @@ explain(const struct cluster *c, const struct rk_cluster_status *s,
 	size_t len = (size_t)snprintf(why, 256, "%s", s->reason);
 
 	for (m = c->members; m < c->members + c->count && len < 200; m++) {
-		if (m->is_in != (status_of(s, m->id) != NULL))
+		if (m->is_in != (status_of(s, m->id) != nullptr))
 			len += (size_t)snprintf(
 				why + len, 256 - len, "%smember %" PRIu64 " %s",
 				len > 0 ? "; " : "", m->id,

@@ -18,21 +18,21 @@ static const char *const kind_name[] = {
 	[OP_APPEND] = "append", [OP_READ] = "read",     [OP_SEE] = "see",
 	[OP_GONE] = "gone",     [OP_FORGET] = "forget",
 };
-_Static_assert(LEN(kind_name) == OP_FORGET + 1, "name every kind");
+static_assert(LEN(kind_name) == OP_FORGET + 1, "name every kind");
 
 static const char *const outcome_name[] = {
 	[OP_OK] = "ok",
 	[OP_FAILED] = "failed",
 	[OP_UNKNOWN] = "unknown",
 };
-_Static_assert(LEN(outcome_name) == OP_UNKNOWN + 1, "name every outcome");
+static_assert(LEN(outcome_name) == OP_UNKNOWN + 1, "name every outcome");
 
 static const char *const level_name[] = {
 	[RK_LINEARIZABLE] = "linearizable",
 	[RK_LEADER] = "leader",
 	[RK_STALE] = "stale",
 };
-_Static_assert(LEN(level_name) == RK_STALE + 1, "name every level");
+static_assert(LEN(level_name) == RK_STALE + 1, "name every level");
 
 void
 history_add(struct history *h, const struct op *op)
@@ -45,7 +45,7 @@ void
 history_close(struct history *h)
 {
 	mem_free(h->ops);
-	*h = (struct history){.ops = NULL};
+	*h = (struct history){};
 }
 
 rk_index
@@ -206,11 +206,11 @@ history_load(const char *path, struct history *h)
 	struct op op;
 	bool ok = true;
 
-	if (from == NULL) {
+	if (from == nullptr) {
 		fprintf(stderr, "%s: %s\n", path, strerror(errno));
 		return false;
 	}
-	while (ok && fgets(line, sizeof line, from) != NULL) {
+	while (ok && fgets(line, sizeof line, from) != nullptr) {
 		ok = op_read(line, &op);
 		if (ok)
 			history_add(h, &op);

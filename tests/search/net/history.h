@@ -20,7 +20,6 @@
 #ifndef NET_HISTORY_H
 #define NET_HISTORY_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "call.h"

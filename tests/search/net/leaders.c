@@ -17,7 +17,7 @@ read_leader(const char *line, rk_term *term, rk_id *leader)
 {
 	const char *at = strstr(line, " in term ");
 
-	return at != NULL &&
+	return at != nullptr &&
 	       sscanf(at, " in term %" SCNu64 "; leader is %" SCNu64, term,
 		      leader) == 2 &&
 	       *term < TERMS_MOST;
@@ -30,7 +30,7 @@ read_trace(struct cluster *c, FILE *from, rk_id *leaders)
 	rk_term term;
 	rk_id leader;
 
-	while (fgets(line, sizeof line, from) != NULL) {
+	while (fgets(line, sizeof line, from) != nullptr) {
 		if (!read_leader(line, &term, &leader))
 			continue;
 		if (leaders[term] != 0 && leaders[term] != leader)
@@ -54,7 +54,7 @@ read_traces(struct cluster *c)
 	for (id = 1; id <= c->count; id++) {
 		snprintf(path, sizeof path, "%s/%" PRIu64 ".trace", c->dir, id);
 		f = fopen(path, "re");
-		if (f == NULL)
+		if (f == nullptr)
 			continue;
 		read_trace(c, f, leaders);
 		fclose(f);

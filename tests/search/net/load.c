@@ -160,7 +160,7 @@ batch_answered(struct client *c, struct op *op, size_t i)
 
 	/* Without data it is not known any more. */
 	if (op->call.verb == CALL_NONE || !rk_client_reply(c->to, i, &reply) ||
-	    reply.data == NULL)
+	    reply.data == nullptr)
 		return;
 	op->answer = answer_read(reply.data, reply.len);
 	load_answered(c, op);
@@ -263,7 +263,7 @@ append(struct client *c)
 /* ---- reads ---- */
 
 /* Lines as members have them. */
-static const struct rk_key_read all_keys = {.latest = false};
+static const struct rk_key_read all_keys = {};
 
 struct reading {
 	struct client *c;
@@ -370,18 +370,18 @@ follow(void *arg)
 	r.op.start_us = clock_now_us();
 	while (!atomic_load(&c->load->ends)) {
 		connect_to(c, false);
-		rk_client_watch(c->to, c->load->ends_fd, on_end, NULL);
+		rk_client_watch(c->to, c->load->ends_fd, on_end, nullptr);
 		what.from = r.begins ? 0 : (int64_t)r.op.to + 1;
 		rc = rk_client_read_keys(c->to, &what, &all_keys, on_entry, &r,
 					 &err);
 		r.begins |= rc == RK_ABSENT;
 		if (rc != RK_OK)
-			nanosleep(&pause, NULL);
+			nanosleep(&pause, nullptr);
 	}
 	r.op.end_us = clock_now_us();
 	load_note(c->load, &r.op);
 	rk_client_close(c->to);
-	return NULL;
+	return nullptr;
 }
 
 /* ---- all of it ---- */
@@ -390,7 +390,7 @@ static void *
 run(void *arg)
 {
 	struct client *c = arg;
-	struct timespec pause = {.tv_sec = 0};
+	struct timespec pause = {};
 
 	connect_to(c, false);
 	while (!atomic_load(&c->load->ends)) {
@@ -407,10 +407,10 @@ run(void *arg)
 			(long)prng_range(&c->prng, 0,
 					 PAUSE_MOST_US * c->load->slowness) *
 			1000;
-		nanosleep(&pause, NULL);
+		nanosleep(&pause, nullptr);
 	}
 	rk_client_close(c->to);
-	return NULL;
+	return nullptr;
 }
 
 static void
@@ -433,23 +433,23 @@ static void
 parse(struct load *l, struct options *o, int argc, char **argv)
 {
 	static const struct option names[] = {
-		{"seed", required_argument, NULL, 's'},
-		{"appenders", required_argument, NULL, 'a'},
-		{"readers", required_argument, NULL, 'r'},
-		{"keepers", required_argument, NULL, 'k'},
-		{"size", required_argument, NULL, 'b'},
-		{"machine", required_argument, NULL, 'm'},
-		{"delays", required_argument, NULL, 'd'},
-		{"slowness", required_argument, NULL, 'l'},
-		{NULL, 0, NULL, 0},
+		{"seed", required_argument, nullptr, 's'},
+		{"appenders", required_argument, nullptr, 'a'},
+		{"readers", required_argument, nullptr, 'r'},
+		{"keepers", required_argument, nullptr, 'k'},
+		{"size", required_argument, nullptr, 'b'},
+		{"machine", required_argument, nullptr, 'm'},
+		{"delays", required_argument, nullptr, 'd'},
+		{"slowness", required_argument, nullptr, 'l'},
+		{nullptr, 0, nullptr, 0},
 	};
 	uint64_t n;
 	int c;
 
-	while ((c = getopt_long(argc, argv, "", names, NULL)) != -1) {
+	while ((c = getopt_long(argc, argv, "", names, nullptr)) != -1) {
 		if (c == '?')
 			usage();
-		n = strtoull(optarg, NULL, 10);
+		n = strtoull(optarg, nullptr, 10);
 		if (c == 's')
 			o->seed = n;
 		else if (c == 'a')
@@ -497,7 +497,7 @@ start_clients(struct load *l, const struct options *o, struct client *clients,
 		c->has_session = i % 2 == 0;
 		c->batch_most = i % 3 == 0 ? BATCH_MOST : 1;
 		prng_init(&c->prng, o->seed * CLIENTS_MOST + i);
-		if (pthread_create(&c->thread, NULL,
+		if (pthread_create(&c->thread, nullptr,
 				   i < count - 1 ? run : follow, c) != 0)
 			abort();
 	}
@@ -522,14 +522,14 @@ main(int argc, char **argv)
 	sigemptyset(&ends);
 	sigaddset(&ends, SIGTERM);
 	sigaddset(&ends, SIGINT);
-	pthread_sigmask(SIG_BLOCK, &ends, NULL);
+	pthread_sigmask(SIG_BLOCK, &ends, nullptr);
 	start_clients(&load, &o, clients, count);
 	sigwait(&ends, &number);
 	atomic_store(&load.ends, true);
 	if (write(load.ends_fd, &one, sizeof one) != sizeof one)
 		abort();
 	while (count-- > 0)
-		pthread_join(clients[count].thread, NULL);
+		pthread_join(clients[count].thread, nullptr);
 	return fflush(stdout) == 0 && !ferror(stdout) && !load.has_failed ? 0
 									  : 1;
 }

@@ -151,7 +151,7 @@ delay(struct client *c)
 	struct op op = load_next(c, &data);
 
 	op.ttl_ms = prng_range(&c->prng, 1, DELAY_MOST_MS);
-	send(c, &data, &op, NULL, NULL);
+	send(c, &data, &op, nullptr, nullptr);
 	load_note(c->load, &op);
 	mem_free((void *)(uintptr_t)data.data);
 }
@@ -176,7 +176,7 @@ list(struct client *c)
 					      1U << RK_ENTRY_GONE};
 	const struct rk_key_read latest = {.latest = true};
 	uint64_t start_us = clock_now_us(), key;
-	rk_index newest[1 + KEYS_MOST] = {0};
+	rk_index newest[1 + KEYS_MOST] = {};
 	struct rk_error err;
 
 	if (rk_client_read_keys(c->to, &what, &latest, on_listed, newest, &err))

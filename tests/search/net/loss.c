@@ -103,11 +103,11 @@ find_file(struct strike *s, const char *data, char path[512])
 
 	snprintf(path, 512, "%s/history", data);
 	dir = opendir(path);
-	while (dir != NULL && (e = readdir(dir)) != NULL) {
+	while (dir != nullptr && (e = readdir(dir)) != nullptr) {
 		if (e->d_name[0] != '.' && strike_draw(s, 0, ++count) == 0)
 			snprintf(path, 512, "%s/history/%s", data, e->d_name);
 	}
-	if (dir != NULL)
+	if (dir != nullptr)
 		closedir(dir);
 	/* That is all of it until something is forgotten. */
 	if (count == 0)
@@ -140,7 +140,7 @@ path_of_data(const struct cluster *c, const struct member *m, char to[192])
 	snprintf(to, 192, "%s/%" PRIu64 "/data", c->dir, m->id);
 }
 
-/* The member that has damage, or had; NULL: none that is still in. */
+/* The member that has damage, or had; null: none that is still in. */
 static struct member *
 find_rotten(struct cluster *c)
 {
@@ -150,7 +150,7 @@ find_rotten(struct cluster *c)
 		if (m->is_rotten && m->is_in)
 			return m;
 	}
-	return NULL;
+	return nullptr;
 }
 
 void
@@ -160,7 +160,7 @@ loss_rot(struct strike *s)
 	char data[192], path[512];
 
 	strike_leader_or_any(s);
-	if (m == NULL)
+	if (m == nullptr)
 		m = strike_victim(s, 0);
 	s->victims[0] = m->id;
 	m->is_rotten = true;
@@ -174,7 +174,7 @@ loss_renew(struct cluster *c)
 {
 	const struct member *m = find_rotten(c);
 
-	if (m != NULL)
+	if (m != nullptr)
 		member_take_snapshot(c, m);
 }
 

@@ -262,7 +262,7 @@ replace_begin(struct strike *s)
 	struct member *spare = cluster_spare(s->cluster);
 
 	strike_leader_or_any(s);
-	if (spare == NULL) {
+	if (spare == nullptr) {
 		s->victim_count = 0;
 		return;
 	}
@@ -295,7 +295,7 @@ static void
 lose_disk(struct strike *s)
 {
 	strike_leader_or_any(s);
-	if (cluster_spare(s->cluster) == NULL ||
+	if (cluster_spare(s->cluster) == nullptr ||
 	    !cluster_is_settled(s->cluster)) {
 		s->victim_count = 0;
 		return;
@@ -317,7 +317,7 @@ make_good(struct strike *s)
 	strike_victim(s, 0)->is_in = false;
 	/* If that is not possible now, it is after healing. */
 	(void)member_remove(s->cluster, strike_victim(s, 0), true);
-	if (spare != NULL)
+	if (spare != nullptr)
 		member_join(s->cluster, spare, s->victims[0]);
 }
 
@@ -328,35 +328,35 @@ nothing(struct strike *s)
 }
 
 static const struct nemesis nemeses[] = {
-	{"kill-one", 3, kill_one, NULL, start_victims, false},
-	{"kill-leader", 3, kill_leader, NULL, start_victims, true},
-	{"kill-majority", 3, kill_majority, NULL, start_victims, false},
-	{"kill-all", 3, kill_all, NULL, start_victims, false},
-	{"stop-leader", 3, stop_leader, NULL, start_victims, true},
+	{"kill-one", 3, kill_one, nullptr, start_victims, false},
+	{"kill-leader", 3, kill_leader, nullptr, start_victims, true},
+	{"kill-majority", 3, kill_majority, nullptr, start_victims, false},
+	{"kill-all", 3, kill_all, nullptr, start_victims, false},
+	{"stop-leader", 3, stop_leader, nullptr, start_victims, true},
 	{"crash-loop", 3, kill_one, crash_on, start_victims, false},
 	{"rolling-crash", 3, kill_leader, roll_on, start_victims, false},
-	{"pause-one", 3, pause_one, NULL, resume_victims, false},
-	{"pause-leader", 3, pause_leader, NULL, resume_victims, true},
-	{"pause-all", 3, pause_all, NULL, resume_victims, false},
-	{"halves", 3, storm_halves, NULL, storm_mend, false},
-	{"isolated-leader", 3, storm_isolate_leader, NULL, storm_mend, true},
-	{"deaf-leader", 3, storm_deafen, NULL, storm_mend, false},
-	{"mute-leader", 3, storm_mute, NULL, storm_mend, false},
-	{"bridge", 3, storm_bridge, NULL, storm_mend, false},
-	{"ring", 5, storm_ring, NULL, storm_mend, false},
+	{"pause-one", 3, pause_one, nullptr, resume_victims, false},
+	{"pause-leader", 3, pause_leader, nullptr, resume_victims, true},
+	{"pause-all", 3, pause_all, nullptr, resume_victims, false},
+	{"halves", 3, storm_halves, nullptr, storm_mend, false},
+	{"isolated-leader", 3, storm_isolate_leader, nullptr, storm_mend, true},
+	{"deaf-leader", 3, storm_deafen, nullptr, storm_mend, false},
+	{"mute-leader", 3, storm_mute, nullptr, storm_mend, false},
+	{"bridge", 3, storm_bridge, nullptr, storm_mend, false},
+	{"ring", 5, storm_ring, nullptr, storm_mend, false},
 	{"flapping", 3, storm_isolate_leader, storm_flap, storm_mend, false},
-	{"refused", 3, storm_refuse, NULL, storm_mend, false},
-	{"black-out", 3, storm_black_out, NULL, storm_mend, false},
-	{"loss", 3, storm_lose, NULL, storm_mend, false},
-	{"unplugged", 3, storm_unplug, NULL, storm_plug, false},
-	{"slow-network", 3, storm_slow_down, NULL, storm_speed_up, false},
-	{"full-disk", 3, fill_disk, NULL, free_disk, false},
-	{"slow-disk", 3, slow_disk, NULL, mend_disk, false},
-	{"failing-disk", 3, failing_disk, NULL, replace_disk, false},
-	{"clocks", 3, set_clocks, NULL, mend_clocks, false},
+	{"refused", 3, storm_refuse, nullptr, storm_mend, false},
+	{"black-out", 3, storm_black_out, nullptr, storm_mend, false},
+	{"loss", 3, storm_lose, nullptr, storm_mend, false},
+	{"unplugged", 3, storm_unplug, nullptr, storm_plug, false},
+	{"slow-network", 3, storm_slow_down, nullptr, storm_speed_up, false},
+	{"full-disk", 3, fill_disk, nullptr, free_disk, false},
+	{"slow-disk", 3, slow_disk, nullptr, mend_disk, false},
+	{"failing-disk", 3, failing_disk, nullptr, replace_disk, false},
+	{"clocks", 3, set_clocks, nullptr, mend_clocks, false},
 	{"transfer", 3, transfer, transfer, nothing, false},
 	{"snapshot", 3, take_snapshot, take_snapshot, nothing, false},
-	{"lost-disk", 3, lose_disk, NULL, make_good, false},
+	{"lost-disk", 3, lose_disk, nullptr, make_good, false},
 	{"replace", 3, replace_begin, replace_on, replace_end, false},
 	{"forget", 3, loss_forget, loss_forget, nothing, false},
 	{"erase", 3, loss_erase, loss_erase, nothing, false},
@@ -366,7 +366,7 @@ static const struct nemesis nemeses[] = {
 const struct nemesis *
 nemesis_at(size_t i)
 {
-	return i < LEN(nemeses) ? &nemeses[i] : NULL;
+	return i < LEN(nemeses) ? &nemeses[i] : nullptr;
 }
 
 size_t
@@ -384,5 +384,5 @@ nemesis_find(const char *name)
 		if (strcmp(nemeses[i].name, name) == 0)
 			return &nemeses[i];
 	}
-	return NULL;
+	return nullptr;
 }

@@ -11,7 +11,7 @@ struct nemesis {
 	const char *name;
 	size_t least_members;
 	void (*begin)(struct strike *s);
-	void (*again)(struct strike *s); /* Every AGAIN_MS; NULL: nothing. */
+	void (*again)(struct strike *s); /* Every AGAIN_MS; null: nothing. */
 	void (*end)(struct strike *s);
 	bool is_failover; /* It befalls just the leader, at once. */
 };
@@ -30,11 +30,11 @@ struct strike {
 	uint64_t step; /* How often `again` was called. */
 };
 
-/* The i-th; NULL past the last. */
+/* The i-th; null past the last. */
 const struct nemesis *nemesis_at(size_t i);
 size_t nemesis_count(void);
 
-/* NULL: there is none of that name. */
+/* Null: there is none of that name. */
 const struct nemesis *nemesis_find(const char *name);
 
 #endif /* NET_NEMESIS_H */

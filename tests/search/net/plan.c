@@ -36,7 +36,7 @@ static const struct {
 	[WITH_RELEASED] = {"released", 90},
 	[WITH_NARROW] = {"narrow", 20},
 };
-_Static_assert(LEN(circumstances) == WITH_COUNT, "name every circumstance");
+static_assert(LEN(circumstances) == WITH_COUNT, "name every circumstance");
 
 /* Circumstances and nemeses that no round has together. */
 static const char *const conflicts[][2] = {
@@ -67,7 +67,7 @@ pick_nemeses(struct plan *p, struct prng *prng)
 	while (p->nemeses[1] == p->nemeses[0]);
 	/* Some strike alone. */
 	if (prng_range(prng, 0, 5) == 0)
-		p->nemeses[1] = NULL;
+		p->nemeses[1] = nullptr;
 }
 
 bool
@@ -89,7 +89,7 @@ has(const struct plan *p, const char *name)
 	return plan_has_nemesis(p, name);
 }
 
-/* Two that it has, although they conflict; or NULL. */
+/* Two that it has, although they conflict; or null. */
 static const char *const *
 find_conflict(const struct plan *p)
 {
@@ -99,14 +99,14 @@ find_conflict(const struct plan *p)
 		if (has(p, conflicts[i][0]) && has(p, conflicts[i][1]))
 			return conflicts[i];
 	}
-	return NULL;
+	return nullptr;
 }
 
 static void
 pick_circumstance(struct plan *p, size_t i, struct prng *prng)
 {
 	p->with[i] = prng_range(prng, 0, 100) < circumstances[i].percent;
-	if (find_conflict(p) != NULL)
+	if (find_conflict(p) != nullptr)
 		p->with[i] = false;
 }
 
@@ -134,7 +134,7 @@ decide(struct plan *p, struct prng *prng)
 
 	p->members = prng_range(prng, 0, 2) == 0 ? 3 : 5;
 	for (i = 0; i < SLOTS; i++) {
-		if (p->nemeses[i] != NULL &&
+		if (p->nemeses[i] != nullptr &&
 		    p->nemeses[i]->least_members > p->members)
 			p->members = p->nemeses[i]->least_members;
 	}
@@ -159,7 +159,7 @@ decide(struct plan *p, struct prng *prng)
 	p->is_tidy = prng_range(prng, 0, 2) == 0;
 }
 
-_Noreturn static void
+[[noreturn]] static void
 usage(void)
 {
 	size_t i;
@@ -184,14 +184,14 @@ name_nemeses(struct plan *p, const char *names)
 	size_t i;
 
 	for (i = 0; i < SLOTS; i++) {
-		p->nemeses[i] = NULL;
+		p->nemeses[i] = nullptr;
 		len = strcspn(names, ",");
 		if (len == 0 || len >= sizeof name)
 			continue;
 		memcpy(name, names, len);
 		name[len] = '\0';
 		p->nemeses[i] = nemesis_find(name);
-		if (p->nemeses[i] == NULL)
+		if (p->nemeses[i] == nullptr)
 			usage();
 		names += len + (names[len] == ',');
 	}
@@ -205,7 +205,7 @@ name_circumstances(struct plan *p, char *names)
 	size_t i;
 
 	memset(p->with, 0, sizeof p->with);
-	while ((name = strsep(&names, ",")) != NULL &&
+	while ((name = strsep(&names, ",")) != nullptr &&
 	       strcmp(name, "nothing") != 0) {
 		for (i = 0; strcmp(circumstances[i].name, name) != 0; i++) {
 			if (i + 1 == WITH_COUNT)
@@ -214,7 +214,7 @@ name_circumstances(struct plan *p, char *names)
 		p->with[i] = true;
 	}
 	conflict = find_conflict(p);
-	if (conflict != NULL) {
+	if (conflict != nullptr) {
 		fprintf(stderr, "net-run: %s and %s conflict\n", conflict[0],
 			conflict[1]);
 		exit(2);
@@ -225,31 +225,31 @@ void
 plan_parse(struct plan *p, int argc, char **argv)
 {
 	static const struct option names[] = {
-		{"seed", required_argument, NULL, 's'},
-		{"members", required_argument, NULL, 'm'},
-		{"nemesis", required_argument, NULL, 'n'},
-		{"ms", required_argument, NULL, 't'},
-		{"dir", required_argument, NULL, 'd'},
-		{"keep", required_argument, NULL, 'k'},
-		{"with", required_argument, NULL, 'w'},
-		{"verbose", no_argument, NULL, 'v'},
-		{NULL, 0, NULL, 0},
+		{"seed", required_argument, nullptr, 's'},
+		{"members", required_argument, nullptr, 'm'},
+		{"nemesis", required_argument, nullptr, 'n'},
+		{"ms", required_argument, nullptr, 't'},
+		{"dir", required_argument, nullptr, 'd'},
+		{"keep", required_argument, nullptr, 'k'},
+		{"with", required_argument, nullptr, 'w'},
+		{"verbose", no_argument, nullptr, 'v'},
+		{nullptr, 0, nullptr, 0},
 	};
-	char *nemesis = NULL, *with = NULL;
+	char *nemesis = nullptr, *with = nullptr;
 	uint64_t members = 0, run_ms = 0;
 	struct prng prng;
 	int c;
 
 	*p = (struct plan){.seed = prng_entropy() % 1000000};
-	while ((c = getopt_long(argc, argv, "", names, NULL)) != -1) {
+	while ((c = getopt_long(argc, argv, "", names, nullptr)) != -1) {
 		if (c == 's')
-			p->seed = strtoull(optarg, NULL, 10);
+			p->seed = strtoull(optarg, nullptr, 10);
 		else if (c == 'm')
-			members = strtoull(optarg, NULL, 10);
+			members = strtoull(optarg, nullptr, 10);
 		else if (c == 'n')
 			nemesis = optarg;
 		else if (c == 't')
-			run_ms = strtoull(optarg, NULL, 10);
+			run_ms = strtoull(optarg, nullptr, 10);
 		else if (c == 'd')
 			p->dir = optarg;
 		else if (c == 'k')
@@ -263,10 +263,10 @@ plan_parse(struct plan *p, int argc, char **argv)
 	}
 	prng_init(&prng, p->seed);
 	pick_nemeses(p, &prng);
-	if (nemesis != NULL)
+	if (nemesis != nullptr)
 		name_nemeses(p, nemesis);
 	pick_circumstances(p, &prng);
-	if (with != NULL)
+	if (with != nullptr)
 		name_circumstances(p, with);
 	decide(p, &prng);
 	if (run_ms != 0)
@@ -274,7 +274,7 @@ plan_parse(struct plan *p, int argc, char **argv)
 	if (members != 0)
 		p->members = members;
 	/* At least one member with data runs this version. */
-	if (p->dir == NULL || p->members > MEMBERS_MOST - 3 ||
+	if (p->dir == nullptr || p->members > MEMBERS_MOST - 3 ||
 	    p->members <=
 		    (uint64_t)p->with[WITH_RELEASED] + p->with[WITH_WITNESS])
 		usage();
@@ -289,7 +289,7 @@ plan_parse(struct plan *p, int argc, char **argv)
 void
 plan_cluster(const struct plan *p, struct cluster *c, char words[512])
 {
-	char *here = getcwd(NULL, 0);
+	char *here = getcwd(nullptr, 0);
 	size_t len, i;
 
 	c->first_count = p->members;

@@ -23,7 +23,7 @@ enum with {
 struct plan {
 	uint64_t seed;
 	uint64_t members;
-	const struct nemesis *nemeses[SLOTS]; /* NULL: none. */
+	const struct nemesis *nemeses[SLOTS]; /* Null: none. */
 	bool with[WITH_COUNT];
 	uint64_t released; /* So many members, the first ones. */
 	bool upgrades;     /* They run this version after the last restart. */

@@ -47,7 +47,7 @@ replica_add(struct replica *r, const struct rk_entry *entry)
 		 (key[0] != '\0' && read_name(&e, entry)))
 		e.copies = entry->repeat;
 	e.is_waiting = e.is_data && strncmp(key, "@later/", 7) == 0;
-	if (e.is_data && entry->session != NULL &&
+	if (e.is_data && entry->session != nullptr &&
 	    strncmp(entry->session, LATER_SESSION, strlen(LATER_SESSION)) == 0)
 		e.delivers = entry->seq;
 	/* The leader itself appends those, a mark behind copies, and the
@@ -110,14 +110,14 @@ replica_read(const char *dir, const struct replica *archive,
 	     struct history *found, struct replica *r)
 {
 	const struct rk_read what = {.types = REPLICA_TYPES, .repeats = true};
-	const struct rk_key_read all = {.latest = false};
+	const struct rk_key_read all = {};
 	struct reading from = {r, archive, found};
 	struct rk_checked checked;
 	struct rk_reader *reader;
 	struct rk_error err;
 	enum rk_code rc;
 
-	*r = (struct replica){.entries = NULL};
+	*r = (struct replica){};
 	rc = rk_check(dir, &checked, &err);
 	if (rc != RK_OK)
 		goto failed;
@@ -143,5 +143,5 @@ void
 replica_close(struct replica *r)
 {
 	mem_free(r->entries);
-	*r = (struct replica){.entries = NULL};
+	*r = (struct replica){};
 }

@@ -22,7 +22,7 @@
 rk_index
 rules_fill(struct cluster *c, struct history *h, size_t count)
 {
-	char(*text)[PAYLOAD_BYTES_MOST] = mem_alloc(count, sizeof *text);
+	char (*text)[PAYLOAD_BYTES_MOST] = mem_alloc(count, sizeof *text);
 	struct rk_data *data = mem_alloc(count, sizeof *data);
 	const struct rk_batch batch = {.entries = data,
 				       .count = count,
@@ -48,7 +48,7 @@ rules_fill(struct cluster *c, struct history *h, size_t count)
 	}
 	do
 		rc = rk_client_append_whole(c->calm, &batch, &keyed, &done,
-					    NULL, &err);
+					    nullptr, &err);
 	while (rc && !cluster_is_late(op.start_us / 1000, PATIENCE_MS));
 	mem_free(data);
 	mem_free(text);

@@ -121,7 +121,7 @@ load_start(struct run *r)
 {
 	const struct plan *p = &r->plan;
 	char text[MEMBERS_MOST + 9][192];
-	char *args[MEMBERS_MOST + 10] = {NULL};
+	char *args[MEMBERS_MOST + 10] = {nullptr};
 	char path[192];
 	size_t count = 0;
 	rk_id id;
@@ -147,7 +147,7 @@ load_start(struct run *r)
 	if (r->load == 0) {
 		if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 ||
 		    (r->cluster.has_nginx && !wires_enter(WIRES_OUTSIDE)) ||
-		    freopen(path, "w", stdout) == NULL)
+		    freopen(path, "w", stdout) == nullptr)
 			_exit(126);
 		execv(args[0], args);
 		_exit(127);
@@ -183,8 +183,8 @@ pass(struct run *r, uint64_t from_ms, uint64_t to_ms)
 		verdicts_step(&r->verdicts, &r->cluster);
 		dumps_step(&r->dumps, &r->cluster);
 		for (i = 0; i < SLOTS; i++) {
-			if (r->strikes[i].kind == NULL ||
-			    r->strikes[i].kind->again == NULL)
+			if (r->strikes[i].kind == nullptr ||
+			    r->strikes[i].kind->again == nullptr)
 				continue;
 			r->strikes[i].step++;
 			r->strikes[i].kind->again(&r->strikes[i]);
@@ -197,7 +197,7 @@ begin(struct run *r, size_t slot)
 {
 	struct strike *s = &r->strikes[slot];
 
-	if (r->plan.nemeses[slot] == NULL)
+	if (r->plan.nemeses[slot] == nullptr)
 		return;
 	s->kind = r->plan.nemeses[slot];
 	s->step = 0;
@@ -205,7 +205,7 @@ begin(struct run *r, size_t slot)
 	cluster_note(&r->cluster, "-- %s", s->kind->name);
 	s->kind->begin(s);
 	r->struck[slot] += s->victim_count > 0;
-	if (s->kind->is_failover && r->strikes[1 - slot].kind == NULL &&
+	if (s->kind->is_failover && r->strikes[1 - slot].kind == nullptr &&
 	    r->failovers.count < FAILOVERS_MOST)
 		r->failovers.began_us[r->failovers.count++] = clock_now_us();
 }
@@ -215,11 +215,11 @@ end(struct run *r, size_t slot)
 {
 	struct strike *s = &r->strikes[slot];
 
-	if (s->kind == NULL)
+	if (s->kind == nullptr)
 		return;
 	cluster_note(&r->cluster, "-- end of %s", s->kind->name);
 	s->kind->end(s);
-	s->kind = NULL;
+	s->kind = nullptr;
 }
 
 /* A wrong clock matters most to a leader. */
@@ -318,7 +318,7 @@ be_lively(struct run *r, uint64_t number)
 		op.index = done.runs[0].first;
 	if (rc == RK_OK && r->plan.machine != 0 &&
 	    rk_client_reply(r->cluster.patient, 0, &reply) &&
-	    reply.data != NULL)
+	    reply.data != nullptr)
 		op.answer = answer_read(reply.data, reply.len);
 	op.outcome = rc == RK_OK ? OP_OK : OP_UNKNOWN;
 	history_add(&r->history, &op);
@@ -413,7 +413,7 @@ begin_again(struct run *r)
 	cluster_start(c);
 	if (!cluster_wait_healthy(c, PATIENCE_MS))
 		return;
-	if (spare != NULL)
+	if (spare != nullptr)
 		member_join(c, spare, 0);
 	if (!cluster_wait_healthy(c, PATIENCE_MS))
 		return;
@@ -518,7 +518,7 @@ check_clocks(struct run *r)
 	const struct replica *log = &r->replicas[0];
 
 	if (r->plan.nemeses[0] != nemesis_find("clocks") ||
-	    r->plan.nemeses[1] != NULL || !r->cluster.has_clocks)
+	    r->plan.nemeses[1] != nullptr || !r->cluster.has_clocks)
 		return;
 	for (e = log->entries + 1; e < log->entries + log->count; e++) {
 		if (e[-1].time_ms > e->time_ms + CLOCK_OFF_MS ||
@@ -645,7 +645,7 @@ print_tally(const struct run *r, uint64_t ms)
 	       r->dumps.compared, r->verdicts.count, r->verdicts.healthy);
 	printf(",\"faults\":{");
 	for (slot = 0; slot < SLOTS; slot++) {
-		if (r->plan.nemeses[slot] == NULL)
+		if (r->plan.nemeses[slot] == nullptr)
 			continue;
 		printf("%s\"%s\":%" PRIu64, separator,
 		       r->plan.nemeses[slot]->name, r->struck[slot]);
@@ -666,8 +666,8 @@ report(const struct run *r, uint64_t ms)
 	       " unknown, %" PRIu64 " read; healed in %" PRIu64
 	       " ms, then %" PRIu64 " ms; again after a %s in %" PRIu64 " ms\n",
 	       r->cluster.failures > 0 ? "not " : "", p->seed, p->members, with,
-	       p->nemeses[0]->name, p->nemeses[1] != NULL ? " and " : "",
-	       p->nemeses[1] != NULL ? p->nemeses[1]->name : "",
+	       p->nemeses[0]->name, p->nemeses[1] != nullptr ? " and " : "",
+	       p->nemeses[1] != nullptr ? p->nemeses[1]->name : "",
 	       count_ops(r, OP_APPEND, OP_OK),
 	       count_ops(r, OP_APPEND, OP_UNKNOWN),
 	       count_ops(r, OP_READ, OP_OK), r->healed_ms, r->lively_ms,
@@ -690,8 +690,8 @@ dir_open(struct run *r)
 	const char *dir = r->plan.dir;
 
 	/* What is mounted there is seen by nobody else, and goes with us. */
-	if (mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
-	    mount("none", dir, "tmpfs", 0, NULL) < 0) {
+	if (mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) < 0 ||
+	    mount("none", dir, "tmpfs", 0, nullptr) < 0) {
 		fprintf(stderr, "net-run: %s: %s\n", dir, strerror(errno));
 		return false;
 	}
@@ -704,7 +704,7 @@ keep(const struct run *r)
 {
 	char command[512];
 
-	if (r->plan.keep == NULL ||
+	if (r->plan.keep == nullptr ||
 	    (r->cluster.failures == 0 && !r->plan.is_verbose))
 		return;
 	snprintf(command, sizeof command, "cp -a '%s' '%s/%" PRIu64 "'",
@@ -771,8 +771,8 @@ main(int argc, char **argv)
 	plan_parse(&r.plan, argc, argv);
 	alarm((unsigned)(r.plan.run_ms / 1000) + ALARM_S);
 	plan_cluster(&r.plan, &r.cluster, words);
-	r.cluster.programs = bin != NULL ? bin : "build/plain/bin";
-	r.cluster.helpers = tests != NULL ? tests : "build/plain/tests";
+	r.cluster.programs = bin != nullptr ? bin : "build/plain/bin";
+	r.cluster.helpers = tests != nullptr ? tests : "build/plain/tests";
 	r.cluster.archive = &r.archive;
 	r.archive.has_rules = r.plan.with[WITH_RULES];
 	r.archive.forgets =

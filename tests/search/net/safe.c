@@ -15,7 +15,7 @@
 static bool
 member_open(const char *dir, rk_id id, char address[32], struct rk_error *err)
 {
-	const char *const hosts[] = {address, NULL};
+	const char *const hosts[] = {address, nullptr};
 
 	*strchr(address, ':') = '\0';
 	return (id == 1 ? rk_cert_new(dir, hosts, 0, err)
@@ -48,7 +48,7 @@ safe_open(const char *dir, rk_id count, void (*address)(rk_id id, char to[32]))
 bool
 safe_is_on(void)
 {
-	return getenv(VARIABLE) != NULL;
+	return getenv(VARIABLE) != nullptr;
 }
 
 bool
@@ -56,7 +56,7 @@ safe_dir(rk_id id, char *path, size_t size)
 {
 	const char *dir = getenv(VARIABLE);
 
-	if (dir == NULL)
+	if (dir == nullptr)
 		return false;
 	snprintf(path, size, id == 1 ? "%s" : "%s/member-%" PRIu64, dir, id);
 	return true;
@@ -68,8 +68,9 @@ safe_client(const struct rk_client_options *options, struct rk_client **client,
 {
 	const struct rk_tls tls = {.dir = getenv(VARIABLE)};
 
-	return tls.dir != NULL ? rk_client_open_tls(options, &tls, client, err)
-			       : rk_client_open(options, client, err);
+	return tls.dir != nullptr
+		       ? rk_client_open_tls(options, &tls, client, err)
+		       : rk_client_open(options, client, err);
 }
 
 enum rk_code

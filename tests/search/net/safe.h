@@ -3,8 +3,6 @@
 #ifndef NET_SAFE_H
 #define NET_SAFE_H
 
-#include <stdbool.h>
-
 #include "raftkit.h"
 
 /* Make certificates for members 1 to `count` in `dir`/tls, and have

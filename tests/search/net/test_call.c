@@ -71,8 +71,8 @@ static void
 expect(const struct call *said, const uint64_t *answers, size_t n,
        unsigned wrong)
 {
-	unsigned found[VIOLATION_COUNT] = {0};
-	struct history h = {.ops = NULL};
+	unsigned found[VIOLATION_COUNT] = {};
+	struct history h = {};
 	struct held held[8] = {{.sum = 0}};
 	struct replica log = {.id = 1, .entries = held, .count = n};
 	unsigned all = 0;

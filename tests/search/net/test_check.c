@@ -521,7 +521,7 @@ static void
 histories_survive_being_text(void **state)
 {
 	struct fixture *f = *state;
-	struct history again = {.ops = NULL};
+	struct history again = {};
 	char path[] = "/tmp/net-history-XXXXXX";
 	int fd = mkstemp(path);
 	FILE *to = fdopen(fd, "w");

@@ -20,7 +20,7 @@ is_stopped(pid_t pid)
 
 	snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
 	f = fopen(path, "re");
-	if (f == NULL)
+	if (f == nullptr)
 		return false;
 	(void)!fscanf(f, "%*d %*s %c", &state);
 	fclose(f);
@@ -51,7 +51,7 @@ ask(struct verdicts *v, struct cluster *c)
 static rk_index
 last_of_majority(const struct cluster *c)
 {
-	json_int_t last[MEMBERS_MOST] = {0}, id, index, best = 0;
+	json_int_t last[MEMBERS_MOST] = {}, id, index, best = 0;
 	size_t i, j, count;
 	char path[192];
 	json_t *row;
@@ -59,14 +59,14 @@ last_of_majority(const struct cluster *c)
 
 	snprintf(path, sizeof path, "%s/status", c->dir);
 	f = fopen(path, "re");
-	while (f && (row = json_loadf(f, JSON_DISABLE_EOF_CHECK, NULL))) {
+	while (f && (row = json_loadf(f, JSON_DISABLE_EOF_CHECK, nullptr))) {
 		if (json_unpack(row, "{s:I, s:{s:I}}", "id", &id, "status",
 				"last", &index) == 0 &&
 		    id >= 1 && id <= MEMBERS_MOST)
 			last[id - 1] = index;
 		json_decref(row);
 	}
-	if (f != NULL)
+	if (f != nullptr)
 		fclose(f);
 	for (i = 0; i < c->first_count; i++) {
 		for (j = count = 0; j < c->first_count; j++)

@@ -25,7 +25,7 @@ feed(const char *command, const char *text)
 {
 	FILE *to = popen(command, "we");
 
-	if (to == NULL || fputs(text, to) < 0 || pclose(to) != 0) {
+	if (to == nullptr || fputs(text, to) < 0 || pclose(to) != 0) {
 		fprintf(stderr, "net-run: %s failed on:\n%s\n", command, text);
 		exit(1);
 	}
@@ -41,7 +41,7 @@ static void
 text_begin(struct text *t)
 {
 	t->to = open_memstream(&t->data, &t->len);
-	assert(t->to != NULL);
+	assert(t->to != nullptr);
 }
 
 static void
@@ -57,8 +57,8 @@ static bool
 names_open(void)
 {
 	if ((mkdir(NAMES, 0755) < 0 && errno != EEXIST) ||
-	    mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
-	    mount("none", NAMES, "tmpfs", 0, NULL) < 0) {
+	    mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) < 0 ||
+	    mount("none", NAMES, "tmpfs", 0, nullptr) < 0) {
 		fprintf(stderr, "net-run: %s: %s\n", NAMES, strerror(errno));
 		return false;
 	}

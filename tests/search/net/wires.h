@@ -10,7 +10,6 @@
 #ifndef NET_WIRES_H
 #define NET_WIRES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "raftkit.h"

@@ -53,16 +53,16 @@ check_grant(struct world *w, const struct queue_take *take,
 	for (const struct job *j = w->jobs; j < w->jobs + w->job_count; j++) {
 		const struct job_range *const r = queue_head_find(h, j->index);
 
-		if (r != NULL && r->worker == take->lease) {
+		if (r != nullptr && r->worker == take->lease) {
 			count++;
 			bytes += j->bytes;
 		}
 	}
-	world_need(w, !w->group.view.is_paused, NULL,
+	world_need(w, !w->group.view.is_paused, nullptr,
 		   "a paused group grants nothing");
-	world_need(w, count > 0 && count <= take->most, NULL,
+	world_need(w, count > 0 && count <= take->most, nullptr,
 		   "a claim has a job, and no more than its take asks for");
-	world_need(w, count == 1 || bytes <= QUEUE_CLAIM_BYTES, NULL,
+	world_need(w, count == 1 || bytes <= QUEUE_CLAIM_BYTES, nullptr,
 		   "only a claim of one job exceeds the limit of bytes");
 }
 
@@ -81,7 +81,7 @@ checks_plan(struct world *w, const struct queue_input *in,
 		const struct queue_write *const write = &p->writes[i];
 		const struct job *const j = group_job(w, write->index);
 
-		if (j != NULL && write->kind >= WRITE_FAILED &&
+		if (j != nullptr && write->kind >= WRITE_FAILED &&
 		    write->kind <= WRITE_COPY_FAILED)
 			bytes += j->bytes;
 	}
@@ -153,11 +153,11 @@ checks_tick(struct world *w)
 			w,
 			&w->jobs[world_pick(w, 0, (unsigned)w->job_count - 1)]);
 	check_holders(w);
-	world_need(w, g->has_forced_cut || !queue_view_is_lost(&g->view), NULL,
-		   "only a forced cut loses jobs");
+	world_need(w, g->has_forced_cut || !queue_view_is_lost(&g->view),
+		   nullptr, "only a forced cut loses jobs");
 	world_need(w,
 		   !queue_view_is_drained(&g->view) || checks_have_all_ended(w),
-		   NULL, "all jobs of a drained group have ended");
+		   nullptr, "all jobs of a drained group have ended");
 }
 
 /* ---- the end ---- */
@@ -208,5 +208,5 @@ checks_end(struct world *w)
 	world_need(w,
 		   w->scene != SCENE_BROKEN ||
 			   wronged <= (w->options.tries == 0 ? 1 : 0),
-		   NULL, "a broken host sets no good job aside");
+		   nullptr, "a broken host sets no good job aside");
 }

@@ -21,7 +21,7 @@ group_next_job(struct world *w, rk_index from)
 		else
 			high = middle;
 	}
-	return low < w->job_count ? &w->jobs[low] : NULL;
+	return low < w->job_count ? &w->jobs[low] : nullptr;
 }
 
 struct job *
@@ -29,7 +29,7 @@ group_job(struct world *w, rk_index index)
 {
 	struct job *const j = group_next_job(w, index);
 
-	return j != NULL && j->index == index ? j : NULL;
+	return j != nullptr && j->index == index ? j : nullptr;
 }
 
 struct job_row
@@ -38,7 +38,7 @@ group_row(const struct world *w, const struct job *j)
 	const struct job_row *const row =
 		job_rows_find(&w->group.rows, j->index);
 
-	return row != NULL
+	return row != nullptr
 		       ? *row
 		       : (struct job_row){.job = j->index, .kind = ROW_OTHER};
 }
@@ -76,11 +76,11 @@ find(void *user, rk_index from, rk_index to, struct job_entry *e)
 	const struct job *const j = group_next_job(w, from);
 	struct job_entry found = w->group.expected;
 
-	world_need(w, from >= w->group.view.log.first, NULL,
+	world_need(w, from >= w->group.view.log.first, nullptr,
 		   "no search begins among forgotten entries");
 	if (fails_to_read(w, to == 0 ? 40 : 20))
 		return SEARCH_LATER;
-	if (j != NULL)
+	if (j != nullptr)
 		found = (struct job_entry){j->index, j->bytes, j->is_erased};
 	if (found.index < from || (to != 0 && found.index > to))
 		return SEARCH_NONE;
@@ -97,7 +97,7 @@ find_data(void *user, rk_index job, bool is_failed, struct job_entry *e)
 
 	if (fails_to_read(w, 20))
 		return SEARCH_LATER;
-	if (j == NULL || !group_data(w, j, is_failed, &ignored))
+	if (j == nullptr || !group_data(w, j, is_failed, &ignored))
 		return SEARCH_NONE;
 	*e = (struct job_entry){job, j->bytes, j->is_erased};
 	return SEARCH_FOUND;
@@ -191,7 +191,7 @@ group_unread(struct world *w)
 
 		if (row.record == 0 || row.record > g->view.head_index ||
 		    row.job >= g->head.next ||
-		    queue_head_find(&g->head, row.job) != NULL)
+		    queue_head_find(&g->head, row.job) != nullptr)
 			continue;
 		row.state = RECORD_UNREAD;
 		job_rows_put(&g->rows, row);
@@ -204,7 +204,7 @@ group_read_row(struct world *w)
 	const struct job_row *const row =
 		job_rows_next(&w->group.rows, 0, 1U << ROW_UNREAD);
 
-	if (row != NULL)
+	if (row != nullptr)
 		read_record(w, group_job(w, row->job), *row);
 }
 
@@ -263,7 +263,7 @@ apply_head(struct world *w, const struct entry *e)
 {
 	struct group *const g = &w->group;
 
-	world_need(w, queue_head_parse(&g->head, text_of(&e->text)), NULL,
+	world_need(w, queue_head_parse(&g->head, text_of(&e->text)), nullptr,
 		   "each head can be read");
 	g->view.head_index = g->view.log.last;
 }
@@ -285,7 +285,7 @@ remove_lease(struct world *w, rk_index lease)
 	const struct queue_lease *const l = queue_view_lease(&g->view, lease);
 	size_t i;
 
-	if (l == NULL)
+	if (l == nullptr)
 		return;
 	i = (size_t)(l - g->leases);
 	memmove(g->leases + i, l + 1, (--g->view.lease_count - i) * sizeof *l);
@@ -293,7 +293,7 @@ remove_lease(struct world *w, rk_index lease)
 		const struct job_range *const r =
 			queue_head_find(&g->head, j->index);
 
-		if (r != NULL && r->worker == lease) {
+		if (r != nullptr && r->worker == lease) {
 			j->losses++;
 			w->tallies[TALLY_LOSSES]++;
 		}
@@ -307,7 +307,7 @@ add_job(struct world *w, enum job_kind kind)
 {
 	const bool is_large = w->weather.has_large_jobs && world_chance(w, 60);
 
-	world_need(w, w->job_count < JOBS_MOST, NULL, "the world has room");
+	world_need(w, w->job_count < JOBS_MOST, nullptr, "the world has room");
 	w->jobs[w->job_count++] = (struct job){
 		.index = w->group.view.log.last,
 		.kind = kind,
@@ -333,9 +333,9 @@ tell(const struct world *w, const struct entry *e)
 		[ENTRY_CUT] = "cut",
 		[ENTRY_FORCED_CUT] = "forced cut",
 	};
-	const rk_index subject = e->job != NULL      ? e->job->index
-				 : e->worker != NULL ? e->worker->lease
-						     : e->before;
+	const rk_index subject = e->job != nullptr      ? e->job->index
+				 : e->worker != nullptr ? e->worker->lease
+							: e->before;
 
 	world_tell(w, "entry %" PRIu64 ": %s%s %.0" PRIu64 " %.*s",
 		   w->group.view.log.last, e->is_deletion ? "delete " : "",
@@ -389,7 +389,7 @@ group_apply(struct world *w, const struct entry *e)
 		apply_cut(w, e);
 		break;
 	}
-	if (e->job != NULL)
+	if (e->job != nullptr)
 		checks_state(w, e->job);
 }
 

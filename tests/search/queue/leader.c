@@ -60,7 +60,7 @@ leader_fall(struct world *w)
 	lose_flight(l);
 	l->held.count = 0;
 	l->cut_before = 0;
-	l->cut = (struct queue_cut){.copy_most = 0};
+	l->cut = (struct queue_cut){};
 	l->stalled_until = world_chance(w, 10) ? w->now + 6 : 0;
 	l->has_seen_erasures = l->is_quiet = false;
 	for (size_t i = 0; i < w->worker_count; i++)
@@ -139,7 +139,7 @@ admit(struct world *w)
 
 		if (w->now > r->due + LIMIT_TICKS) {
 			world_remove_request(held, i);
-		} else if (r->worker != NULL && !r->is_admitted &&
+		} else if (r->worker != nullptr && !r->is_admitted &&
 			   !is_writing_lease(&w->leader, r->worker)) {
 			r->is_admitted = true;
 			r->worker->expiry = w->now + TTL_TICKS;
@@ -196,13 +196,13 @@ propose_write(struct world *w, const struct queue_plan *p,
 		e.worker = worker_of(w, write->index);
 	} else {
 		e.job = group_job(w, write->index);
-		world_need(w, e.job != NULL, NULL, "only jobs get keys");
+		world_need(w, e.job != nullptr, nullptr, "only jobs get keys");
 	}
 	if (e.kind == ENTRY_RECORD && !e.is_deletion) {
 		e.puts_back = write > p->writes &&
 			      write[-1].kind == WRITE_COPY_FAILED;
 		format_record(w, write, &e);
-	} else if (e.job != NULL && !e.is_deletion) {
+	} else if (e.job != nullptr && !e.is_deletion) {
 		world_need(w,
 			   group_data(w, e.job,
 				      write->kind == WRITE_COPY_FAILED,
@@ -243,7 +243,7 @@ answer(struct world *w, const struct request *take)
 {
 	const struct queue_head *const h = &w->group.head;
 	const rk_index lease = take->take.lease;
-	struct claim c = {.number = 0};
+	struct claim c = {};
 
 	for (size_t i = 0; i < h->range_count; i++) {
 		const struct job_range *const r = &h->ranges[i];
@@ -253,15 +253,16 @@ answer(struct world *w, const struct request *take)
 		if (c.number == 0)
 			c.number = r->claim;
 		for (struct job *j = group_next_job(w, r->first);
-		     j != NULL && j->index <= r->last;
+		     j != nullptr && j->index <= r->last;
 		     j = group_next_job(w, j->index + 1))
 			show_job(w, r, j, &c);
 	}
 	if (take->is_copy || (world_has_bad_network(w) && world_chance(w, 12)))
 		return;
 	workers_hear(w, take,
-		     queue_view_lease(&w->group.view, lease) != NULL ? &c
-								     : NULL);
+		     queue_view_lease(&w->group.view, lease) != nullptr
+			     ? &c
+			     : nullptr);
 }
 
 /* A change that has stopped early goes on after the last job that it has
@@ -277,7 +278,7 @@ continue_change(struct queue_change *c)
 static bool
 conclude(struct world *w, struct request *r)
 {
-	if (r->worker == NULL)
+	if (r->worker == nullptr)
 		return continue_change(&r->change);
 	if (!r->is_admitted || !r->take.is_settled)
 		return true;
@@ -306,8 +307,8 @@ collect_requests(struct leader *l, struct step_input *s)
 		struct request *const r = &l->held.items[i];
 
 		r->take.outcomes = r->outcomes;
-		r->change.jobs = r->job != 0 ? &r->job : NULL;
-		if (r->worker == NULL)
+		r->change.jobs = r->job != 0 ? &r->job : nullptr;
+		if (r->worker == nullptr)
 			s->changes[s->in.change_count++] = &r->change;
 		else if (r->is_admitted)
 			s->takes[s->in.take_count++] = &r->take;
@@ -356,13 +357,13 @@ check_wake(struct world *w, struct queue_input in)
 	struct queue_plan p = queue_step(&w->group.view, &in);
 
 	if (p.write_count == 0) {
-		world_need(w, p.wake_ms > in.now_ms, NULL,
+		world_need(w, p.wake_ms > in.now_ms, nullptr,
 			   "an idle leader can sleep");
 		in.now_ms = p.wake_ms != UINT64_MAX ? p.wake_ms - 1
 						    : in.now_ms + 3600000;
 		queue_plan_close(&p);
 		p = queue_step(&w->group.view, &in);
-		world_need(w, p.write_count == 0, NULL,
+		world_need(w, p.write_count == 0, nullptr,
 			   "nothing is due before the leader wakes");
 	}
 	queue_plan_close(&p);
@@ -392,7 +393,7 @@ step(struct world *w)
 	queue_plan_close(&p);
 	close_input(&s);
 	if (count == 0)
-		w->leader.cut = (struct queue_cut){.copy_most = 0};
+		w->leader.cut = (struct queue_cut){};
 	return count > 0;
 }
 

@@ -12,11 +12,11 @@ first_new_job(struct world *w)
 	const struct group *const g = &w->group;
 	const struct job *j = group_next_job(w, g->head.next);
 
-	while (j != NULL &&
+	while (j != nullptr &&
 	       (j->is_erased ||
 		queue_view_is_held_back(job_rows_find(&g->rows, j->index))))
 		j = group_next_job(w, j->index + 1);
-	return j != NULL ? j->index : g->view.log.last + 1;
+	return j != nullptr ? j->index : g->view.log.last + 1;
 }
 
 /* Ask to move an idle group, or to mark the loss of its first job. */
@@ -42,7 +42,8 @@ plan_copies(struct world *w, struct queue_cut *cut)
 {
 	const struct queue_view *const v = &w->group.view;
 
-	if (queue_view_uncopied(v, v->log.first, w->leader.cut_before) == NULL)
+	if (queue_view_uncopied(v, v->log.first, w->leader.cut_before) ==
+	    nullptr)
 		return false;
 	cut->copy_from = v->log.first;
 	cut->copy_to = w->leader.cut_before;
@@ -69,7 +70,7 @@ propose_cut(struct world *w)
 void
 retention_tick(struct world *w)
 {
-	struct queue_cut cut = {.copy_most = 0};
+	struct queue_cut cut = {};
 	bool moves;
 
 	if (w->leader.cut_before == 0 || w->group.rows.counts[ROW_UNREAD] > 0 ||

@@ -61,14 +61,14 @@ pick_of(struct world *w, unsigned kinds)
 	const struct job_row *row =
 		job_rows_next(&w->group.rows, from->index, kinds);
 
-	if (row == NULL)
+	if (row == nullptr)
 		row = job_rows_next(&w->group.rows, 0, kinds);
-	return row != NULL ? group_job(w, row->job) : from;
+	return row != nullptr ? group_job(w, row->job) : from;
 }
 
 /* ---- changes ---- */
 
-/* Send a change of the job `only`; or of all, if that is NULL. */
+/* Send a change of the job `only`; or of all, if that is null. */
 static void
 change(struct world *w, enum change_verb verb, unsigned kinds,
        const struct job *only)
@@ -79,10 +79,10 @@ change(struct world *w, enum change_verb verb, unsigned kinds,
 					     .seen = w->group.view.log.last,
 					     .job_count = 1,
 					     .before = UINT64_MAX},
-				  .job = only != NULL ? only->index : 0};
+				  .job = only != nullptr ? only->index : 0};
 
 	for (struct job *j = w->jobs; j < w->jobs + w->job_count; j++) {
-		if (only != NULL ? j != only : group_row(w, j).record == 0)
+		if (only != nullptr ? j != only : group_row(w, j).record == 0)
 			continue;
 		j->retries += verb == VERB_RETRY;
 		j->may_be_cancelled |= verb == VERB_CANCEL;
@@ -101,7 +101,8 @@ change_setbacks(struct world *w, enum change_verb verb)
 	const unsigned kinds =
 		world_chance(w, 70) ? FAILED_KINDS : SETBACK_KINDS;
 
-	change(w, verb, kinds, world_chance(w, 15) ? NULL : pick_of(w, kinds));
+	change(w, verb, kinds,
+	       world_chance(w, 15) ? nullptr : pick_of(w, kinds));
 }
 
 /* ---- entries ---- */

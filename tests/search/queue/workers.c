@@ -84,7 +84,7 @@ confirm(struct world *w, struct worker *k, size_t count)
 			&k->outcomes[k->confirmed_count];
 
 		for (struct job *j = group_next_job(w, o->first);
-		     o->end == END_DONE && j != NULL && j->index <= o->last;
+		     o->end == END_DONE && j != nullptr && j->index <= o->last;
 		     j = group_next_job(w, j->index + 1))
 			j->is_confirmed = true;
 	}
@@ -110,7 +110,7 @@ workers_hear(struct world *w, const struct request *r,
 	if (!k->is_alive || w->now - r->sent > PATIENCE_TICKS ||
 	    w->now < k->frozen_until)
 		return;
-	if (claim == NULL) {
+	if (claim == nullptr) {
 		k->is_alive = false;
 		return;
 	}
@@ -243,7 +243,7 @@ join(struct world *w, char host)
 			  .worker = &w->workers[w->worker_count]};
 	struct queue_lease lease = w->options;
 
-	world_need(w, w->worker_count++ < WORKERS_MOST, NULL,
+	world_need(w, w->worker_count++ < WORKERS_MOST, nullptr,
 		   "the queue drains");
 	*e.worker = (struct worker){.host = host,
 				    .expiry = w->now + TTL_TICKS,
@@ -280,14 +280,14 @@ void
 workers_disturb(struct world *w)
 {
 	const unsigned what = world_pick(w, 0, 99);
-	struct worker *chosen = NULL;
+	struct worker *chosen = nullptr;
 	unsigned alive = 0;
 
 	for (size_t i = 0; what < 5 && i < w->worker_count; i++) {
 		if (w->workers[i].is_alive && world_pick(w, 0, alive++) == 0)
 			chosen = &w->workers[i];
 	}
-	if (chosen == NULL)
+	if (chosen == nullptr)
 		return;
 	if (what == 0)
 		chosen->is_alive = false;

@@ -67,7 +67,7 @@ world_remove_request(struct requests *list, size_t i)
 void
 world_tell(const struct world *w, const char *format, ...)
 {
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	va_list args;
 
 	if (!w->tells)
@@ -89,7 +89,7 @@ world_need(const struct world *w, bool holds, const struct job *job,
 	if (holds)
 		return;
 	printf("# broken at tick %u: %s", w->now, rule);
-	if (job != NULL)
+	if (job != nullptr)
 		printf(" (job %" PRIu64 ")", job->index);
 	printf("\n%s", last_words);
 	_exit(1);
@@ -215,7 +215,7 @@ run(struct world *w)
 		w, (struct entry){.kind = ENTRY_PAUSE, .is_deletion = true});
 	while (!is_over(w)) {
 		tick(w);
-		world_need(w, w->now < END_TICKS, NULL, "the queue drains");
+		world_need(w, w->now < END_TICKS, nullptr, "the queue drains");
 	}
 	checks_end(w);
 	group_close(w);
@@ -240,8 +240,8 @@ number_of(const char *name, uint64_t fallback)
 {
 	const char *const text = getenv(name);
 
-	return text != NULL && *text != '\0' ? strtoull(text, NULL, 10)
-					     : fallback;
+	return text != nullptr && *text != '\0' ? strtoull(text, nullptr, 10)
+						: fallback;
 }
 
 static void
@@ -279,11 +279,11 @@ main(void)
 	const uint64_t first = number_of("SEED", prng_entropy() % 1000000000);
 	const uint64_t count = number_of("COUNT", WORLDS);
 	const uint64_t began_ms = clock_now_ms();
-	uint64_t tallies[TALLY_KINDS] = {0};
+	uint64_t tallies[TALLY_KINDS] = {};
 
-	setvbuf(stdout, NULL, _IOLBF, 0);
-	sigaction(SIGABRT, &crash, NULL);
-	sigaction(SIGSEGV, &crash, NULL);
+	setvbuf(stdout, nullptr, _IOLBF, 0);
+	sigaction(SIGABRT, &crash, nullptr);
+	sigaction(SIGSEGV, &crash, nullptr);
 	printf("1..1\n# SEED=%" PRIu64 " COUNT=%" PRIu64 "\n", first, count);
 	for (uint64_t seed = first; seed < first + count; seed++) {
 		struct world *const w = mem_alloc(1, sizeof *w);

@@ -215,7 +215,7 @@ void world_remove_request(struct requests *list, size_t i);
 __attribute__((format(printf, 2, 3))) void world_tell(const struct world *w,
 						      const char *format, ...);
 
-/* End the program unless `rule` holds. `job` may be NULL. */
+/* End the program unless `rule` holds. `job` may be null. */
 void world_need(const struct world *w, bool holds, const struct job *job,
 		const char *rule);
 
@@ -224,7 +224,7 @@ void world_need(const struct world *w, bool holds, const struct job *job,
 void group_open(struct world *w);
 void group_close(struct world *w);
 
-/* The first job from this entry on; and the job at it. NULL: there is none. */
+/* The first job from this entry on; and the job at it. Null: there is none. */
 struct job *group_next_job(struct world *w, rk_index from);
 struct job *group_job(struct world *w, rk_index index);
 
@@ -259,7 +259,7 @@ void leader_close(struct world *w);
 
 void workers_tick(struct world *w);
 
-/* Give a worker the reply to its take. `claim` is NULL if it has no lease. */
+/* Give a worker the reply to its take. `claim` is null if it has no lease. */
 void workers_hear(struct world *w, const struct request *r,
 		  const struct claim *claim);
 

@@ -230,11 +230,11 @@ __wrap_opendir(const char *path)
 
 	if (!platter_is_dir(d, path)) {
 		errno = ENOENT;
-		return NULL;
+		return nullptr;
 	}
 	fd = platter_open(d, path, O_RDONLY);
 	if (fd < 0)
-		return NULL;
+		return nullptr;
 	l = mem_alloc(1, sizeof *l);
 	l->fd = fd;
 	for (i = 0; (name = platter_entry(d, path, i)); i++)
@@ -250,7 +250,7 @@ __wrap_readdir(DIR *dir)
 
 	enter();
 	if (l->at == l->names.len)
-		return NULL;
+		return nullptr;
 	l->at += strlen(name) + 1;
 	snprintf(l->entry.d_name, sizeof l->entry.d_name, "%s", name);
 	return &l->entry;

@@ -79,7 +79,7 @@ static const char *const twice[][2] = {
 	{DATA "put-back", DATA "put-back.copy"},
 };
 
-/* Whether the file is damaged, or would be by `next`, which may be NULL. */
+/* Whether the file is damaged, or would be by `next`, which may be null. */
 static bool
 is_bad(const struct host *h, const char *path, const struct damage *next)
 {
@@ -105,14 +105,14 @@ lacks_both_copies(const struct host *h, const struct damage *next)
 bool
 care_lacks_both_copies(const struct host *h)
 {
-	return lacks_both_copies(h, NULL);
+	return lacks_both_copies(h, nullptr);
 }
 
 bool
 care_is_lost(const struct host *h)
 {
 	return platter_has_damage(h->disk, LOG, true) ||
-	       lacks_both_copies(h, NULL) || platter_faults(h->disk)->mishap;
+	       lacks_both_copies(h, nullptr) || platter_faults(h->disk)->mishap;
 }
 
 static bool
@@ -120,7 +120,7 @@ has_whole_entries(const struct host *h)
 {
 	size_t i = 0;
 
-	while (i < LEN(entries) && !is_bad(h, entries[i], NULL))
+	while (i < LEN(entries) && !is_bad(h, entries[i], nullptr))
 		i++;
 	return i == LEN(entries) && !h->is_witness && !h->care &&
 	       !h->is_damaged && !h->has_holes;
@@ -146,7 +146,7 @@ newest_compacted(void)
 }
 
 /* Whether a member other than `spoiled` has whole entries: all that a log has
- * compacted, and all those of the log of `owner`, unless that is NULL. */
+ * compacted, and all those of the log of `owner`, unless that is null. */
 static bool
 has_other_copy(const struct host *spoiled, const struct host *owner)
 {
@@ -178,7 +178,7 @@ all_logs_have_a_copy(const struct host *spoiled)
 	for (h = w->hosts; h < w->hosts + w->plan.hosts; h++) {
 		if (h->care || h->is_damaged || h->is_astray || h->is_opening ||
 		    h->kept.last < h->confirmed || care_is_lost(h) ||
-		    ((h == spoiled || is_bad(h, LOG, NULL)) &&
+		    ((h == spoiled || is_bad(h, LOG, nullptr)) &&
 		     !has_other_copy(spoiled, h)))
 			return false;
 	}
@@ -194,7 +194,7 @@ has_other_state(const struct host *spoiled)
 
 	for (h = w->hosts; h < w->hosts + w->plan.hosts; h++) {
 		if (h != spoiled && has_whole_entries(h) && !h->is_astray &&
-		    !care_is_lost(h) && !is_bad(h, STATE, NULL) &&
+		    !care_is_lost(h) && !is_bad(h, STATE, nullptr) &&
 		    machines_are_safe(h) && may_be_listed(h))
 			return !w->calm;
 	}
@@ -211,7 +211,8 @@ care_may_damage(void *host, const struct damage *d)
 	size_t i;
 
 	for (i = 0; i < LEN(entries); i++) {
-		if (damage_is_at(d, entries[i]) && !has_other_copy(host, NULL))
+		if (damage_is_at(d, entries[i]) &&
+		    !has_other_copy(host, nullptr))
 			return false;
 	}
 	if (damage_is_at(d, STATE))
@@ -240,7 +241,7 @@ is_sound(const struct host *h)
 	return h->care != CARE_REMOVE && !h->is_damaged && !h->is_astray &&
 	       machines_are_safe(h) && h->kept.last &&
 	       h->kept.last >= h->confirmed && !h->owes &&
-	       ((!is_bad(h, LOG, NULL) && !is_bad(h, STATE, NULL) &&
+	       ((!is_bad(h, LOG, nullptr) && !is_bad(h, STATE, nullptr) &&
 		 !care_is_lost(h)) ||
 		(world_now()->calm && has_read_all(h)));
 }
@@ -271,7 +272,7 @@ care_may_harm(const struct host *h)
 	size_t i;
 
 	if (world_now()->calm || h->is_opening || host_is_hurt(h) ||
-	    !has_other_copy(h, NULL))
+	    !has_other_copy(h, nullptr))
 		return false;
 	for (i = 0; (c = checks_may_decide(i)); i++) {
 		if (!can_decide(&c->voters, h) || !can_decide(&c->old, h))
@@ -305,7 +306,7 @@ __wrap_member_change_check(const struct membership *then,
 
 	if (world_now()->running->is_astray)
 		return __real_member_change_check(then, up, err);
-	if (!can_decide(&then->sets.voters, NULL) ||
+	if (!can_decide(&then->sets.voters, nullptr) ||
 	    (lists_whole_entries(&core_configuration(core)->configuration) &&
 	     !lists_whole_entries(&then->sets)))
 		return error_set(err, RK_REJECTED,
@@ -323,7 +324,7 @@ knows_it(const struct host *h)
 	const struct host *leader = faults_leader();
 	const struct member_address *a =
 		leader ? addresses_member(&leader->node->addresses, h->id)
-		       : NULL;
+		       : nullptr;
 
 	if (h->is_refused)
 		return false; /* So it says, and ends. */
@@ -477,7 +478,8 @@ look(void *arg)
 	size_t i;
 
 	(void)arg;
-	world_after(w->plan.election_ms * 1000, NULL, look, NULL, NULL);
+	world_after(w->plan.election_ms * 1000, nullptr, look, nullptr,
+		    nullptr);
 	c = operator_in_force(&s);
 	if (!c || configuration_is_joint(c))
 		return;
@@ -495,7 +497,7 @@ look(void *arg)
 void
 care_begin(void)
 {
-	look(NULL);
+	look(nullptr);
 }
 
 void

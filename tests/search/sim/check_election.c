@@ -107,7 +107,7 @@ is_recorded(const struct host *h)
 	const struct member_address *own =
 		core_configuration(n->core)->index
 			? addresses_member(&n->addresses, h->id)
-			: NULL;
+			: nullptr;
 	const char *applied = checks_recorded(h->id);
 
 	return (applied &&
@@ -183,7 +183,7 @@ checks_answer(struct host *h, const struct parcel *asked, int status,
 	if (h->node && !h->is_witness &&
 	    (strncmp(asked->url, "/v1/log", 7) == 0 ||
 	     strncmp(asked->url, "/v1/keys", 8) == 0)) {
-		w->running = NULL; /* What follows is not its doing. */
+		w->running = nullptr; /* What follows is not its doing. */
 		look_at(w->checks, h);
 		w->running = h;
 	}

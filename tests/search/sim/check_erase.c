@@ -117,8 +117,8 @@ note_erased(struct checks *c, const struct erased *e, rk_index by)
 void
 check_erase(struct checks *c, const struct line *line)
 {
-	struct erased_list list = {.count = 0};
-	struct bytes data = {0};
+	struct erased_list list = {};
+	struct bytes data = {};
 	struct rk_error err;
 	json_t *root;
 	size_t i;
@@ -137,7 +137,7 @@ check_erase(struct checks *c, const struct line *line)
 	erased_close(&list);
 }
 
-/* What the history's files have there; NULL: no file has all of it. */
+/* What the history's files have there; null: no file has all of it. */
 static const uint8_t *
 peek(const struct host *h, const struct fact *fact)
 {
@@ -149,10 +149,10 @@ peek(const struct host *h, const struct fact *fact)
 	while (i > 0 && p->items[i - 1].from > fact->from)
 		i--;
 	if (!i)
-		return NULL;
+		return nullptr;
 	from = fact->from - (size_t)p->items[i - 1].from;
 	seen = platter_peek_open(h->disk, p->items[i - 1].fd, &size);
-	return from + fact->to - fact->from <= size ? seen + from : NULL;
+	return from + fact->to - fact->from <= size ? seen + from : nullptr;
 }
 
 void

@@ -36,7 +36,7 @@ static uint32_t
 crc32c_of_gone(const struct checks *c, size_t to)
 {
 	const struct fact *kept = &c->facts[c->kept];
-	struct erased_list list = {.count = 0};
+	struct erased_list list = {};
 	uint32_t crc;
 	size_t i;
 
@@ -215,7 +215,7 @@ is_as_it_should_be(const struct checks *c, const struct snapshot_header *s,
 		   bool *is_ahead)
 {
 	const struct fact *last = &c->facts[s->meta.last.index];
-	struct erased_list list = {.count = 0};
+	struct erased_list list = {};
 	uint32_t crc;
 	bool has_all;
 
@@ -280,7 +280,7 @@ void
 check_snapshot(struct checks *c, struct host *h, const struct core_status *s)
 {
 	const struct log_end *last = &s->snapshot.last;
-	struct snapshot_header header = {.bytes = 0};
+	struct snapshot_header header = {};
 	struct fact *fact = check_fact(c, last->index);
 	struct rk_error err;
 	bool is_ahead = false;
@@ -321,7 +321,7 @@ static void
 check_header(const struct checks *c, const struct host *h, const char *path,
 	     struct slice text)
 {
-	struct snapshot_header header = {.bytes = 0};
+	struct snapshot_header header = {};
 	struct rk_error err;
 	bool is_ahead;
 
@@ -338,7 +338,7 @@ check_header(const struct checks *c, const struct host *h, const char *path,
 static rk_index
 newest_beginning(const struct host *h)
 {
-	struct snapshot_header header = {.bytes = 0};
+	struct snapshot_header header = {};
 	rk_index newest = 0, first = 0;
 	struct rk_error err;
 	struct slice text;
@@ -406,7 +406,8 @@ count_spent(const struct host *h, uint64_t offset)
 	const char *name;
 
 	for (i = 0; (name = platter_entry(h->disk, HISTORY, i)); i++)
-		before += strtoull(strchr(name, '-') + 1, NULL, 10) <= offset;
+		before +=
+			strtoull(strchr(name, '-') + 1, nullptr, 10) <= offset;
 	return before ? before - 1 : 0;
 }
 

@@ -19,7 +19,7 @@ struct serial *
 check_serial_of(struct checks *c, const struct line *line, size_t *client,
 		uint64_t *number)
 {
-	struct bytes data = {0};
+	struct bytes data = {};
 	char *end;
 
 	line_decode_data(line, &data);
@@ -30,7 +30,7 @@ check_serial_of(struct checks *c, const struct line *line, size_t *client,
 	return *client < CLIENTS_MOST && *number < c->serial_caps[*client] &&
 			       c->serials[*client][*number].is_sent
 		       ? &c->serials[*client][*number]
-		       : NULL;
+		       : nullptr;
 }
 
 static void
@@ -41,7 +41,7 @@ check_data(struct checks *c, const struct line *line)
 	uint64_t number;
 
 	serial = check_serial_of(c, line, &client, &number);
-	check_that(CHECK_SOMEBODY_SENT, serial != NULL,
+	check_that(CHECK_SOMEBODY_SENT, serial != nullptr,
 		   "entry %" PRIu64 " is nobody's", line->index);
 	serial->copies++;
 	if (line->repeat)
@@ -81,7 +81,7 @@ check_configuration(struct checks *c, const struct line *line)
 {
 	struct configuration_at next = {.index = line->index};
 	struct configuration *before = &c->configuration.configuration;
-	struct bytes data = {0};
+	struct bytes data = {};
 	struct rk_error err;
 	bool overlap;
 
@@ -340,7 +340,7 @@ void
 check_sessions(struct checks *c, struct host *h)
 {
 	struct fact *fact = check_fact(c, machine_applied(h->node->machine));
-	struct bytes text = {0};
+	struct bytes text = {};
 	uint32_t crc;
 
 	if (machine_is_pending(h->node->machine))

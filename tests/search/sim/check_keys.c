@@ -26,8 +26,8 @@ static const char *const usual_keys[SIM_KEYS] = {
 	"k16", "k17", "k18",       "k19",        "k20",  "k21",   "k22", "k23",
 	"k24", "k25", "k26",       "k27",        "k28",  "k29",   "k30", "k31"};
 const char *sim_keys[SIM_KEYS];
-_Static_assert(FEW < LIMIT_KEYS, "these have room");
-_Static_assert(SIM_KEYS > LIMIT_KEYS, "these have not");
+static_assert(FEW < LIMIT_KEYS, "these have room");
+static_assert(SIM_KEYS > LIMIT_KEYS, "these have not");
 
 /* No clock is faster by as much. */
 #define FASTER_MOST 21
@@ -108,7 +108,7 @@ check_keys_free(struct check_keys *k)
 
 /* ---- the table at any time ---- */
 
-/* The newest entry of the key up to `index`; NULL: it never had one. */
+/* The newest entry of the key up to `index`; null: it never had one. */
 static struct version *
 find(const struct key_facts *f, rk_index index)
 {
@@ -116,7 +116,7 @@ find(const struct key_facts *f, rk_index index)
 
 	while (i > 0 && f->versions[i - 1].index > index)
 		i--;
-	return i > 0 ? &f->versions[i - 1] : NULL;
+	return i > 0 ? &f->versions[i - 1] : nullptr;
 }
 
 /* The index that a client would be shown then; 0: none. */
@@ -161,11 +161,11 @@ find_writer(struct checks *c, const struct line *line, size_t *client,
 	char *end;
 
 	if (line->type == RK_ENTRY_DATA)
-		return check_serial_of(c, line, client, number) != NULL;
+		return check_serial_of(c, line, client, number) != nullptr;
 	if (!text)
 		return false;
 	*client = strtoul(text + 1, &end, 10);
-	*number = strtoull(end + 1, NULL, 10) + line->seq - 1;
+	*number = strtoull(end + 1, nullptr, 10) + line->seq - 1;
 	return true;
 }
 
@@ -300,7 +300,7 @@ check_table(struct checks *c, struct host *h)
 {
 	const struct node *n = h->node;
 	rk_index applied = machine_applied(n->machine);
-	const struct keys *keys = n->apply.is_paused ? NULL : key_table(n);
+	const struct keys *keys = n->apply.is_paused ? nullptr : key_table(n);
 	struct check_keys *k = c->keys;
 	struct key_entry entry;
 	size_t count = 0, i;
@@ -486,11 +486,10 @@ checks_key_data(struct slice data, rk_index index)
 	client = strtoul(text, &end, 10);
 	if (client >= CLIENTS_MOST || *end != '.')
 		world_fail("entry %" PRIu64 " has the data %s", index, text);
-	check_that(
-		CHECK_KEY_IS_NEW,
-		check_serial(c, client, strtoull(end + 1, NULL, 10))->applied ==
-			index,
-		"entry %" PRIu64 " was given the data %s", index, text);
+	check_that(CHECK_KEY_IS_NEW,
+		   check_serial(c, client, strtoull(end + 1, nullptr, 10))
+				   ->applied == index,
+		   "entry %" PRIu64 " was given the data %s", index, text);
 }
 
 void
@@ -523,7 +522,7 @@ void
 checks_key_table(struct slice lines, rk_index before)
 {
 	struct checks *c = world_now()->checks;
-	rk_index entries[SIM_KEYS] = {0}, last = 0, place = before;
+	rk_index entries[SIM_KEYS] = {}, last = 0, place = before;
 	char text[LIMIT_KEY_BYTES + 1];
 	struct line line;
 	size_t at = 0, key;

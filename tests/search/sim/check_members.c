@@ -84,7 +84,7 @@ checks_may_decide(size_t i)
 	if (i == 0)
 		drop_applied(c);
 	if (!c->configuration.index || i > c->tried_count)
-		return NULL;
+		return nullptr;
 	return i ? &c->tried[i - 1].configuration
 		 : &c->configuration.configuration;
 }
@@ -95,5 +95,5 @@ checks_recorded(rk_id id)
 	const struct member_address *a =
 		addresses_member(&world_now()->checks->addresses, id);
 
-	return a ? a->incarnation : NULL;
+	return a ? a->incarnation : nullptr;
 }

@@ -199,7 +199,7 @@ check_number_in(const char *text, const char *key)
 {
 	const char *at = strstr(text, key);
 
-	return at ? strtoull(at + strlen(key), NULL, 10) : 0;
+	return at ? strtoull(at + strlen(key), nullptr, 10) : 0;
 }
 
 /* ---- after an event ---- */

@@ -207,10 +207,10 @@ void checks_level(bool are_level, rk_index last);
 /* A leader may append this configuration at `index`. */
 void checks_tried(rk_index index, const struct configuration *c);
 /* The `i`th of those that may yet elect or commit: the one that was committed
- * last, and what has been tried since; NULL: no more. */
+ * last, and what has been tried since; null: no more. */
 const struct configuration *checks_may_decide(size_t i);
 /* The incarnation that the cluster has recorded; "" if it lists the member
- * without one, NULL if it does not list it. */
+ * without one, null if it does not list it. */
 const char *checks_recorded(rk_id id);
 
 /* Whether `h` has synced the entry that is committed at `index`. */

@@ -87,7 +87,7 @@ static const struct kind kinds[FAULT_COUNT] = {
 	[FAULT_PAUSE_LEADER] = {"pause-leader", strike_pause_leader, 0,
 				GROUP_ANY},
 	[FAULT_SUSPEND] = {"suspend", strike_suspend, 0, GROUP_ANY},
-	[FAULT_REVERT] = {"revert", NULL, 0, GROUP_PLANNED},
+	[FAULT_REVERT] = {"revert", nullptr, 0, GROUP_PLANNED},
 	[FAULT_WALL_CLOCK] = {"wall-clock", strike_wall_clock, 0, GROUP_ANY},
 	[FAULT_CLOCK_JUMP] = {"clock-jump", strike_clock_jump, 0, GROUP_ANY},
 	[FAULT_CLOCK_DRIFT] = {"clock-drift", strike_clock_drift, 0, GROUP_ANY},
@@ -110,33 +110,33 @@ static const struct kind kinds[FAULT_COUNT] = {
 	[FAULT_SWIZZLE] = {"swizzle", strike_swizzle, 0, GROUP_ANY},
 	[FAULT_RESET] = {"reset", strike_reset, 0, GROUP_ANY},
 	[FAULT_HALF_OPEN] = {"half-open", strike_half_open, 0, GROUP_ANY},
-	[FAULT_REFUSED] = {"refused", NULL, 500, GROUP_ANY},
-	[FAULT_LATE] = {"late", NULL, 10000, GROUP_ANY},
-	[FAULT_REORDERED] = {"reordered", NULL, 0, GROUP_ANY},
-	[FAULT_VANISHED] = {"vanished", NULL, 2000, GROUP_ANY},
-	[FAULT_REPLY_VANISHED] = {"reply-vanished", NULL, 2000, GROUP_ANY},
-	[FAULT_REPLY_CUT] = {"reply-cut", NULL, 2000, GROUP_ANY},
-	[FAULT_REPEATED] = {"repeated", NULL, 10000, GROUP_ANY},
-	[FAULT_REPLAYED] = {"replayed", NULL, 2000, GROUP_ANY},
-	[FAULT_NARROW] = {"narrow-link", NULL, 0, GROUP_PLANNED},
+	[FAULT_REFUSED] = {"refused", nullptr, 500, GROUP_ANY},
+	[FAULT_LATE] = {"late", nullptr, 10000, GROUP_ANY},
+	[FAULT_REORDERED] = {"reordered", nullptr, 0, GROUP_ANY},
+	[FAULT_VANISHED] = {"vanished", nullptr, 2000, GROUP_ANY},
+	[FAULT_REPLY_VANISHED] = {"reply-vanished", nullptr, 2000, GROUP_ANY},
+	[FAULT_REPLY_CUT] = {"reply-cut", nullptr, 2000, GROUP_ANY},
+	[FAULT_REPEATED] = {"repeated", nullptr, 10000, GROUP_ANY},
+	[FAULT_REPLAYED] = {"replayed", nullptr, 2000, GROUP_ANY},
+	[FAULT_NARROW] = {"narrow-link", nullptr, 0, GROUP_PLANNED},
 	[FAULT_SLOW_SYNC] = {"slow-sync", strike_slow_sync, 0, GROUP_ANY},
 	[FAULT_HUNG_SYNC] = {"hung-sync", strike_hung_sync, 0, GROUP_ANY},
-	[FAULT_SLOW_DISK] = {"slow-disk", NULL, 0, GROUP_ANY},
-	[FAULT_SLOW_DISKS] = {"slow-disks", NULL, 0, GROUP_ANY},
+	[FAULT_SLOW_DISK] = {"slow-disk", nullptr, 0, GROUP_ANY},
+	[FAULT_SLOW_DISKS] = {"slow-disks", nullptr, 0, GROUP_ANY},
 	[FAULT_WRITE_EIO] = {"write-eio", strike_failing_writes, 0, GROUP_ANY},
 	[FAULT_SYNC_EIO] = {"sync-eio", strike_failing_syncs, 0, GROUP_ANY},
 	[FAULT_READ_EIO] = {"read-eio", strike_failing_reads, 0, GROUP_ANY},
 	[FAULT_OPEN_FAILS] = {"open-fails", strike_failing_opens, 0, GROUP_ANY},
 	[FAULT_NAME_FAILS] = {"name-fails", strike_failing_names, 0, GROUP_ANY},
-	[FAULT_SHORT_WRITE] = {"short-write", NULL, 4000, GROUP_ANY},
+	[FAULT_SHORT_WRITE] = {"short-write", nullptr, 4000, GROUP_ANY},
 	[FAULT_FULL] = {"full", strike_full, 0, GROUP_ANY},
 	[FAULT_FULL_OFTEN] = {"full-often", strike_full_often, 0, GROUP_ANY},
-	[FAULT_LOST_WRITES] = {"lost-writes", NULL, 0, GROUP_ANY},
-	[FAULT_TORN_WRITE] = {"torn-write", NULL, 0, GROUP_ANY},
-	[FAULT_REORDERED_WRITES] = {"reordered-writes", NULL, 0, GROUP_ANY},
-	[FAULT_GARBAGE] = {"garbage", NULL, 0, GROUP_ANY},
-	[FAULT_SIZE_AHEAD] = {"size-ahead", NULL, 0, GROUP_ANY},
-	[FAULT_LOST_NAME] = {"lost-name", NULL, 0, GROUP_ANY},
+	[FAULT_LOST_WRITES] = {"lost-writes", nullptr, 0, GROUP_ANY},
+	[FAULT_TORN_WRITE] = {"torn-write", nullptr, 0, GROUP_ANY},
+	[FAULT_REORDERED_WRITES] = {"reordered-writes", nullptr, 0, GROUP_ANY},
+	[FAULT_GARBAGE] = {"garbage", nullptr, 0, GROUP_ANY},
+	[FAULT_SIZE_AHEAD] = {"size-ahead", nullptr, 0, GROUP_ANY},
+	[FAULT_LOST_NAME] = {"lost-name", nullptr, 0, GROUP_ANY},
 	[FAULT_FLIP_LOG] = {"flip-log", strike_flip_log, 0, GROUP_DAMAGE},
 	[FAULT_FLIP_SNAPSHOT] = {"flip-snapshot", strike_flip_snapshot, 0,
 				 GROUP_DAMAGE},
@@ -147,8 +147,8 @@ static const struct kind kinds[FAULT_COUNT] = {
 	[FAULT_LOST_FILE] = {"lost-file", strike_lost_file, 0, GROUP_DAMAGE},
 	[FAULT_SHORT_FILE] = {"short-file", strike_short_file, 0, GROUP_DAMAGE},
 	[FAULT_WIPE] = {"wipe", strike_wipe, 0, GROUP_DAMAGE},
-	[FAULT_PUT_BACK] = {"put-back", NULL, 0, GROUP_ANY},
-	[FAULT_ROT] = {"rot", NULL, 0, GROUP_ANY},
+	[FAULT_PUT_BACK] = {"put-back", nullptr, 0, GROUP_ANY},
+	[FAULT_ROT] = {"rot", nullptr, 0, GROUP_ANY},
 	[FAULT_SPOILED_APART] = {"spoiled-apart", strike_spoiled_apart, 0,
 				 GROUP_PLANNED},
 	[FAULT_SPOILED_LAST] = {"spoiled-last-write", strike_spoiled_last, 0,
@@ -158,11 +158,11 @@ static const struct kind kinds[FAULT_COUNT] = {
 				 GROUP_PLANNED},
 	[FAULT_OUT_PAST_LIMIT] = {"out-past-limit", strike_out_past_limit, 0,
 				  GROUP_PLANNED},
-	[FAULT_TIMEOUT] = {"client-timeout", NULL, 0, GROUP_ANY},
-	[FAULT_TWICE_AT_ONCE] = {"twice-at-once", NULL, 5000, GROUP_ANY},
-	[FAULT_GIVEN_UP] = {"given-up", NULL, 0, GROUP_ANY},
-	[FAULT_HANG_UP] = {"hang-up", NULL, 3000, GROUP_ANY},
-	[FAULT_EXPIRED_SESSION] = {"expired-session", NULL, 0, GROUP_ANY},
+	[FAULT_TIMEOUT] = {"client-timeout", nullptr, 0, GROUP_ANY},
+	[FAULT_TWICE_AT_ONCE] = {"twice-at-once", nullptr, 5000, GROUP_ANY},
+	[FAULT_GIVEN_UP] = {"given-up", nullptr, 0, GROUP_ANY},
+	[FAULT_HANG_UP] = {"hang-up", nullptr, 3000, GROUP_ANY},
+	[FAULT_EXPIRED_SESSION] = {"expired-session", nullptr, 0, GROUP_ANY},
 	[FAULT_TRANSFER] = {"transfer", operator_transfer, 0, GROUP_ANY},
 	[FAULT_ADD] = {"member-add", operator_add, 0, GROUP_MEMBERS},
 	[FAULT_ASSIGN] = {"member-assign", operator_assign, 0, GROUP_MEMBERS},
@@ -171,16 +171,18 @@ static const struct kind kinds[FAULT_COUNT] = {
 	[FAULT_SNAPSHOT] = {"snapshot", operator_snapshot, 0, GROUP_ANY},
 	[FAULT_FORGET] = {"forget", operator_forget, 0, GROUP_PLANNED},
 	[FAULT_ERASE] = {"erase", operator_erase, 0, GROUP_PLANNED},
-	[FAULT_FORGED] = {"forged", NULL, FORGED, GROUP_PLANNED},
-	[FAULT_STAYS_INWARD] = {"stays-closed-inward", NULL, 0, GROUP_PLANNED},
-	[FAULT_STAYS_OUTWARD] = {"stays-closed-outward", NULL, 0,
+	[FAULT_FORGED] = {"forged", nullptr, FORGED, GROUP_PLANNED},
+	[FAULT_STAYS_INWARD] = {"stays-closed-inward", nullptr, 0,
+				GROUP_PLANNED},
+	[FAULT_STAYS_OUTWARD] = {"stays-closed-outward", nullptr, 0,
 				 GROUP_PLANNED},
-	[FAULT_STAYS_APART] = {"stays-closed-to-one", NULL, 0, GROUP_PLANNED},
-	[FAULT_STAYS_SMALL] = {"stays-losing-large", NULL, 0, GROUP_PLANNED},
-	[FAULT_STAYS_FULL] = {"stays-full", NULL, 0, GROUP_PLANNED},
-	[FAULT_STAYS_HUNG] = {"stays-hung", NULL, 0, GROUP_PLANNED},
-	[FAULT_STAYS_FROZEN] = {"stays-frozen", NULL, 0, GROUP_PLANNED},
-	[FAULT_STAYS_CRASHING] = {"stays-crashing", NULL, 0, GROUP_PLANNED},
+	[FAULT_STAYS_APART] = {"stays-closed-to-one", nullptr, 0,
+			       GROUP_PLANNED},
+	[FAULT_STAYS_SMALL] = {"stays-losing-large", nullptr, 0, GROUP_PLANNED},
+	[FAULT_STAYS_FULL] = {"stays-full", nullptr, 0, GROUP_PLANNED},
+	[FAULT_STAYS_HUNG] = {"stays-hung", nullptr, 0, GROUP_PLANNED},
+	[FAULT_STAYS_FROZEN] = {"stays-frozen", nullptr, 0, GROUP_PLANNED},
+	[FAULT_STAYS_CRASHING] = {"stays-crashing", nullptr, 0, GROUP_PLANNED},
 };
 
 const char *
@@ -222,7 +224,7 @@ struct host *
 faults_leader(void)
 {
 	struct world *w = world_now();
-	struct host *leader = NULL;
+	struct host *leader = nullptr;
 	size_t i;
 
 	for (i = 0; i < w->plan.hosts; i++) {
@@ -544,16 +546,16 @@ strike(void *arg)
 	dice = world_draw(0, sum);
 	for (i = 0; !kinds[i].strike || dice >= w->plan.weights[i]; i++)
 		dice -= kinds[i].strike ? w->plan.weights[i] : 0;
-	world_say(NULL, "fault: %s", kinds[i].name);
+	world_say(nullptr, "fault: %s", kinds[i].name);
 	kinds[i].strike();
-	world_after(world_draw(1, 2 * w->plan.fault_every_us), NULL, strike,
-		    NULL, NULL);
+	world_after(world_draw(1, 2 * w->plan.fault_every_us), nullptr, strike,
+		    nullptr, nullptr);
 }
 
 void
 faults_begin(struct world *w)
 {
-	world_after(w->plan.fault_every_us, NULL, strike, NULL, NULL);
+	world_after(w->plan.fault_every_us, nullptr, strike, nullptr, nullptr);
 	rot_begin();
 }
 
@@ -568,7 +570,7 @@ faults_heal(struct world *w)
 		strike_heal_disk(&w->hosts[i]);
 		w->hosts[i].kill_calls = 0;
 	}
-	world_say(NULL, "no more faults");
+	world_say(nullptr, "no more faults");
 	care_find_damage();
 	operator_restore();
 }

@@ -121,7 +121,7 @@ enum fault {
 	FAULT_STAYS_CRASHING,
 	FAULT_COUNT,
 };
-_Static_assert(FAULT_COUNT <= FAULTS_MOST, "the plan has room for all");
+static_assert(FAULT_COUNT <= FAULTS_MOST, "the plan has room for all");
 
 /* For a tally: lower case and dashes. */
 const char *fault_name(enum fault kind);
@@ -141,7 +141,7 @@ void faults_heal(struct world *w);
 /* ---- for the strikes ---- */
 
 struct host *faults_any(void);
-/* NULL: nobody leads. Of several the one of the newest term. */
+/* Null: nobody leads. Of several the one of the newest term. */
 struct host *faults_leader(void);
 /* So long as a fault lasts, between these in election timeouts' tenths. */
 uint64_t faults_while_us(uint64_t from, uint64_t to);

@@ -251,8 +251,8 @@ bring_back(struct world *w)
 static uint64_t
 backlog_us(const struct world *w)
 {
-	const uint64_t per_trip = strtoull(w->plan.payload, NULL, 10) *
-				  strtoull(w->plan.inflight, NULL, 10);
+	const uint64_t per_trip = strtoull(w->plan.payload, nullptr, 10) *
+				  strtoull(w->plan.inflight, nullptr, 10);
 	rk_index most = 0;
 	struct core_status s;
 	size_t i;
@@ -370,7 +370,7 @@ roomy_successor(const struct world *w, const struct host *leader)
 {
 	rk_id id = leader && leader->node ? space_handover_target(leader->node)
 					  : 0;
-	const struct node *other = id ? w->hosts[id - 1].node : NULL;
+	const struct node *other = id ? w->hosts[id - 1].node : nullptr;
 
 	return other && !space_is_out(other) ? id : 0;
 }
@@ -423,7 +423,7 @@ see_one_lead(struct world *w, struct id_set *roomy)
 static void
 see_it_lead_on_full_disks(struct world *w)
 {
-	struct id_set roomy = {0};
+	struct id_set roomy = {};
 
 	if (!all_are_well(w))
 		return; /* Who is being replaced needs space. */
@@ -545,13 +545,13 @@ see_witness_help(struct world *w)
 	bool first = world_chance(1, 2);
 	uint64_t most = w->events + world_draw(0, MISSED_EVENTS);
 
-	world_say(NULL, "half of the data members are out");
+	world_say(nullptr, "half of the data members are out");
 	take_half_out(w, first);
 	see_it_append(w);
 	while (w->events < most && !witness_is_past_limit())
 		world_step();
 	w->faults[FAULT_OUT_PAST_LIMIT] += witness_is_past_limit();
-	world_say(NULL, "they are back, and the others are out");
+	world_say(nullptr, "they are back, and the others are out");
 	take_half_out(w, !first);
 	see_it_append(w);
 	bring_back(w);
@@ -643,7 +643,7 @@ stop_all(struct world *w)
 static void
 see_it_start_again(struct world *w)
 {
-	world_say(NULL, "all stop, and have their disks alone");
+	world_say(nullptr, "all stop, and have their disks alone");
 	stop_all(w);
 	see_it_serve(w, SERVE_TIMEOUTS, "a cluster that has started again");
 }

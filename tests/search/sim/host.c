@@ -152,7 +152,7 @@ host_free(struct host *h)
 
 	in_cut_all(h);
 	out_drop_all(h);
-	w->running = NULL;
+	w->running = nullptr;
 	memory_drop(h);
 	platter_free(h->disk);
 	rk_settings_free(h->settings);
@@ -172,7 +172,7 @@ forget(struct host *h)
 		in_say_gone(&w->hosts[i], h->id);
 	if (h->repairing)
 		h->is_opening = h->has_repaired = false;
-	h->node = h->repairing = NULL;
+	h->node = h->repairing = nullptr;
 	h->life++;
 	h->pass_us = UINT64_MAX;
 	h->paused_us = 0;
@@ -211,8 +211,8 @@ host_start_later(struct host *h)
 {
 	struct world *w = world_now();
 
-	world_after(world_draw(1000, w->calm ? 50000 : RESTART_MOST_US), NULL,
-		    restart, NULL, h);
+	world_after(world_draw(1000, w->calm ? 50000 : RESTART_MOST_US),
+		    nullptr, restart, nullptr, h);
 }
 
 void
@@ -238,14 +238,14 @@ host_run(struct host *h, void (*work)(void *arg), void *arg)
 	assert(!w->running);
 	w->running = h;
 	if (setjmp(w->killed)) {
-		w->running = NULL;
+		w->running = nullptr;
 		fault_count(h->kill_is_power_cut ? FAULT_POWER_CUT_IN_CALL
 						 : FAULT_KILL_IN_CALL);
 		host_kill(h, h->kill_is_power_cut);
 		return false;
 	}
 	work(arg);
-	w->running = NULL;
+	w->running = nullptr;
 	return true;
 }
 
@@ -258,7 +258,7 @@ end_orderly(void *host)
 
 	server_stop(n);
 	in_run(h);
-	h->node = NULL;
+	h->node = nullptr;
 	server_close(n);
 }
 
@@ -385,11 +385,11 @@ open_node(void *arg)
 		.dir = "/data/raft",
 		.id = h->id,
 		.cluster = h->joins || world_now()->plan.grows
-				   ? NULL
+				   ? nullptr
 				   : world_now()->cluster,
-		.join = h->joins ? somebody(h) : NULL,
+		.join = h->joins ? somebody(h) : nullptr,
 		.ready_fd = -1,
-		.record = world_now()->record ? "" : NULL,
+		.record = world_now()->record ? "" : nullptr,
 		.settings = h->settings,
 	};
 	struct server_start start = {
@@ -442,7 +442,8 @@ start_failed(struct host *h, bool was_ill, const struct rk_error *err)
 {
 	world_say(h, "does not start: %s", err->text);
 	leave_nothing(h);
-	h->wants_other_join |= strstr(err->hint, "that one in --join") != NULL;
+	h->wants_other_join |=
+		strstr(err->hint, "that one in --join") != nullptr;
 	if (h->joins && err->code == RK_REJECTED)
 		h->is_refused = true; /* Whomever it asks next time. */
 	if (was_ill || platter_is_ill(h->disk) || h->is_blank) {
@@ -479,7 +480,7 @@ static bool
 has_lost_note(const struct host *h, const struct rk_error *err)
 {
 	return platter_is_garbled(h->disk, "/data/raft/log.begun") &&
-	       strstr(err->text, "the log ends before the history") != NULL;
+	       strstr(err->text, "the log ends before the history") != nullptr;
 }
 
 /* A repair must not hide that a member wrote its log wrongly. One that was
@@ -538,10 +539,10 @@ repair_pass(void *host)
 	if (!h->has_repaired && world_now()->calm &&
 	    strstr(h->repairing->repair->trouble, "in --join") &&
 	    world_chance(1, ADVICE_PASSES))
-		world_after(0, NULL, follow_advice, NULL, h);
+		world_after(0, nullptr, follow_advice, nullptr, h);
 	if (!h->has_repaired)
 		world_after(world_draw(1, REPAIR_TICK_MS) * 1000, h,
-			    repair_pass, NULL, h);
+			    repair_pass, nullptr, h);
 }
 
 static void
@@ -633,7 +634,7 @@ host_start(struct host *h)
 		h->repairing = o.node;
 		h->is_opening = true;
 		if (host_run(h, open_door, h))
-			world_after(1000, h, repair_pass, NULL, h);
+			world_after(1000, h, repair_pass, nullptr, h);
 		return;
 	}
 	h->node = o.node;
@@ -657,7 +658,7 @@ host_renew(struct host *h)
 	h->is_damaged = h->is_short = h->has_holes = false;
 	h->newest_snapshot = 0;
 	h->is_writing = false;
-	h->kept = h->proven = (struct kept){0};
+	h->kept = h->proven = (struct kept){};
 	h->confirmed = h->dropped = h->compacted = h->intact = 0;
 	h->need.index = 0;
 	host_start(h);

@@ -17,7 +17,7 @@ decode(char *text)
 	for (; *text; text++) {
 		if (text[0] == '%' && text[1] && text[2]) {
 			memcpy(hex, text + 1, 2);
-			*to++ = (char)strtol(hex, NULL, 16);
+			*to++ = (char)strtol(hex, nullptr, 16);
 			text += 2;
 		} else {
 			*to++ = *text;
@@ -123,7 +123,7 @@ inbound_query(const struct inbound_request *r, const char *name)
 		if (strcmp(r->names[i], name) == 0)
 			return r->values[i];
 	}
-	return NULL;
+	return nullptr;
 }
 
 const char *
@@ -132,10 +132,10 @@ inbound_query_next(const struct inbound_request *r, const char *last,
 {
 	size_t i = 0;
 
-	while (last != NULL && r->names[i++] != last)
+	while (last != nullptr && r->names[i++] != last)
 		continue;
 	if (i == r->count)
-		return NULL;
+		return nullptr;
 	*value = r->values[i];
 	return r->names[i];
 }
@@ -162,7 +162,7 @@ inbound_header(const struct inbound_request *r, const char *name)
 
 	if (!parcel_header(r->parcel, name, v->text, sizeof v->text)) {
 		mem_free(v);
-		return NULL;
+		return nullptr;
 	}
 	v->next = own->asked;
 	own->asked = v;

@@ -39,7 +39,7 @@ take(struct rest *r, char wanted)
 	return true;
 }
 
-/* The text of a string, its first quote taken; NULL: not a simple one. */
+/* The text of a string, its first quote taken; null: not a simple one. */
 static const char *
 take_text(struct rest *r, size_t *len)
 {
@@ -49,7 +49,7 @@ take_text(struct rest *r, size_t *len)
 	       *r->at != '"' && *r->at != '\\')
 		r->at++;
 	*len = (size_t)(r->at - from);
-	return take(r, '"') ? from : NULL;
+	return take(r, '"') ? from : nullptr;
 }
 
 static bool
@@ -60,7 +60,7 @@ read_member(struct rest *r, json_t *object)
 	char key[KEY_MOST];
 	size_t len;
 
-	text = take(r, '"') ? take_text(r, &len) : NULL;
+	text = take(r, '"') ? take_text(r, &len) : nullptr;
 	if (!text || len >= sizeof key || !take(r, ':'))
 		return false;
 	memcpy(key, text, len);
@@ -76,7 +76,7 @@ read_item(struct rest *r, json_t *array)
 	return json_array_append_new(array, read_value(r)) == 0;
 }
 
-/* An object or an array, behind its first brace; NULL: not a simple one. */
+/* An object or an array, behind its first brace; null: not a simple one. */
 static json_t *
 read_all(struct rest *r, json_t *value, char end,
 	 bool (*read)(struct rest *r, json_t *value))
@@ -86,12 +86,12 @@ read_all(struct rest *r, json_t *value, char end,
 	while (goes_on) {
 		if (!read(r, value)) {
 			json_decref(value);
-			return NULL;
+			return nullptr;
 		}
 		goes_on = take(r, ',');
 		if (!goes_on && !take(r, end)) {
 			json_decref(value);
-			return NULL;
+			return nullptr;
 		}
 	}
 	return value;
@@ -108,7 +108,7 @@ read_number(struct rest *r)
 		n = n * 10 + (*r->at++ - '0');
 	if (r->at == from || (*from == '0' && r->at - from > 1) ||
 	    (r->at < r->end && !strchr(",]}", *r->at)))
-		return NULL;
+		return nullptr;
 	return json_integer(n);
 }
 
@@ -118,7 +118,7 @@ read_word(struct rest *r, const char *word, json_t *value)
 	size_t len = strlen(word);
 
 	if ((size_t)(r->end - r->at) < len || memcmp(r->at, word, len) != 0)
-		return NULL;
+		return nullptr;
 	r->at += len;
 	return value;
 }
@@ -135,7 +135,7 @@ read_value(struct rest *r)
 		return read_all(r, json_array(), ']', read_item);
 	if (take(r, '"')) {
 		text = take_text(r, &len);
-		return text ? json_stringn_nocheck(text, len) : NULL;
+		return text ? json_stringn_nocheck(text, len) : nullptr;
 	}
 	if (r->at < r->end && *r->at == 't')
 		return read_word(r, "true", json_true());
@@ -148,7 +148,7 @@ json_t *
 __wrap_json_loadb(const char *text, size_t len, size_t flags, json_error_t *why)
 {
 	struct rest r = {text, text + len};
-	json_t *value = NULL;
+	json_t *value = nullptr;
 	json_t *other;
 
 	assert(flags == JSON_REJECT_DUPLICATES);

@@ -86,8 +86,8 @@ static void attempt(void *keeper);
 static void
 rest(struct keeper *k)
 {
-	world_after(world_draw(1, world_now()->plan.think_us), NULL, wish_again,
-		    NULL, k);
+	world_after(world_draw(1, world_now()->plan.think_us), nullptr,
+		    wish_again, nullptr, k);
 }
 
 static bool
@@ -129,7 +129,8 @@ fail(struct keeper *k)
 	k->is_waiting = false;
 	if (++k->attempts < ATTEMPTS_MOST && may_repeat(k) &&
 	    !world_now()->is_full) {
-		world_after(world_draw(1000, 500000), NULL, attempt, NULL, k);
+		world_after(world_draw(1000, 500000), nullptr, attempt, nullptr,
+			    k);
 		return;
 	}
 	if (writes(k))
@@ -272,14 +273,14 @@ attempt(void *keeper)
 {
 	struct keeper *k = keeper;
 	struct world *w = world_now();
-	struct bytes url = {0}, headers = {0}, body = {0};
+	struct bytes url = {}, headers = {}, body = {};
 	struct deadline *d = malloc(sizeof *d);
 	struct parcel *p;
 	const char *method;
 
 	assert(d);
 	method = write_request(k, &url, &headers, &body);
-	world_say(NULL, "keeper %zu: %s %.*s, write %" PRIu64, k->number,
+	world_say(nullptr, "keeper %zu: %s %.*s, write %" PRIu64, k->number,
 		  method, (int)url.len, (const char *)url.data, k->next);
 	bytes_printf(&headers, "Raft-Cluster: %s\nContent-Length: %zu\n",
 		     w->cluster_id, body.len);
@@ -292,11 +293,11 @@ attempt(void *keeper)
 	*d = (struct deadline){k, ++k->calls};
 	world_after(w->plan.election_ms * world_draw(1000, 12000) +
 			    2 * w->plan.slow_us + k->wait_ms * 1000,
-		    NULL, time_out, free, d);
+		    nullptr, time_out, free, d);
 	p = parcel_new(0, (size_t)world_draw(1, w->plan.hosts + 1),
 		       KEEPER_FIRST + k->number, k->calls);
 	parcel_set(p, method, (const char *)url.data,
-		   (const char *)headers.data, (struct slice){0},
+		   (const char *)headers.data, (struct slice){},
 		   (struct slice){body.data, body.len});
 	p->may_repeat = may_repeat(k);
 	network_send(p);
@@ -388,7 +389,7 @@ read_tag(const struct parcel *p)
 	if (!parcel_header(p, "ETag", text, sizeof text) || text[0] != '"')
 		world_fail("%d without an ETag: %s", p->status,
 			   (const char *)p->body);
-	return strtoull(text + 1, NULL, 10);
+	return strtoull(text + 1, nullptr, 10);
 }
 
 static void
@@ -540,7 +541,7 @@ keepers_arrive(struct parcel *p)
 		return;
 	}
 	k->is_waiting = false;
-	world_say(NULL, "keeper %zu: %d", k->number, p->status);
+	world_say(nullptr, "keeper %zu: %d", k->number, p->status);
 	if (p->outcome != OUTBOUND_OK)
 		fail(k);
 	else if (writes(k))

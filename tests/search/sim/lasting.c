@@ -54,7 +54,7 @@ struct lasting {
 	struct host *asked;
 	uint64_t call;
 	uint64_t serial;
-	struct parcel *reply; /* To `call`; NULL: none yet. */
+	struct parcel *reply; /* To `call`; null: none yet. */
 	uint64_t until_us;    /* The end of this round. */
 };
 
@@ -78,9 +78,9 @@ static bool
 is_closed(const struct lasting *l, const struct parcel *p)
 {
 	if (l->kind == FAULT_STAYS_INWARD)
-		return is_request(p, NULL, l->host);
+		return is_request(p, nullptr, l->host);
 	if (l->kind == FAULT_STAYS_OUTWARD)
-		return is_request(p, l->host, NULL);
+		return is_request(p, l->host, nullptr);
 	return l->kind == FAULT_STAYS_APART &&
 	       ((l->loses_out && is_request(p, l->host, l->peer)) ||
 		(l->loses_in && is_request(p, l->peer, l->host)));
@@ -213,8 +213,8 @@ ask(struct world *w, struct lasting *l, const char *url, struct slice body,
 	const uint64_t silent_us = after_us(w, SILENCE_TIMEOUTS);
 
 	parcel_free(l->reply);
-	l->reply = NULL;
-	parcel_set(p, body.len ? "POST" : "GET", url, "", (struct slice){0},
+	l->reply = nullptr;
+	parcel_set(p, body.len ? "POST" : "GET", url, "", (struct slice){},
 		   body);
 	network_send(p);
 	while (!l->reply && w->now_us < silent_us)
@@ -239,7 +239,7 @@ static void
 append(struct world *w, struct lasting *l, size_t bytes)
 {
 	const rk_index before = checks_last_acknowledged();
-	struct bytes data = {0};
+	struct bytes data = {};
 
 	do {
 		data.len = 0;
@@ -252,7 +252,7 @@ append(struct world *w, struct lasting *l, size_t bytes)
 		      200));
 	bytes_close(&data);
 	checks_acknowledged(CLIENT, l->serial,
-			    strtoull((const char *)l->reply->body, NULL, 10),
+			    strtoull((const char *)l->reply->body, nullptr, 10),
 			    before);
 }
 
@@ -265,7 +265,7 @@ read_last(struct world *w, struct lasting *l)
 
 	snprintf(url, sizeof url,
 		 "/v1/log?from=%" PRIu64 "&limit=1&level=linearizable", last);
-	while (!ask(w, l, url, (struct slice){0}, 410))
+	while (!ask(w, l, url, (struct slice){}, 410))
 		continue;
 	if (!checks_forgotten(l->reply, last, &first))
 		checks_read((struct slice){l->reply->body, l->reply->len}, last,
@@ -359,7 +359,7 @@ lasting_is_planned(const struct world *w)
 void
 lasting_end(struct world *w)
 {
-	struct lasting state = {0}, *l = &state;
+	struct lasting state = {}, *l = &state;
 	uint64_t until_us;
 
 	settle(w, world_chance(7, 8) && !is_any_hurt(w));
@@ -384,5 +384,5 @@ lasting_end(struct world *w)
 		see_round(w, l);
 	end_fault(l);
 	parcel_free(l->reply);
-	w->lasting = NULL;
+	w->lasting = nullptr;
 }

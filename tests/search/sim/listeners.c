@@ -53,7 +53,7 @@ begin(void *listener)
 {
 	struct listener *f = listener;
 	struct world *w = world_now();
-	struct bytes url = {0};
+	struct bytes url = {};
 	/* As the library does, so that a member without a leader ends it. */
 	char headers[STORE_ID_TEXT + 40] = "Raft-Wait-Ms: 1000\n";
 	size_t len = strlen(headers);
@@ -76,8 +76,8 @@ begin(void *listener)
 	if (w->cluster_id[0])
 		snprintf(headers + len, sizeof headers - len,
 			 "Raft-Cluster: %s\n", w->cluster_id);
-	parcel_set(p, "GET", (char *)url.data, headers, (struct slice){0},
-		   (struct slice){0});
+	parcel_set(p, "GET", (char *)url.data, headers, (struct slice){},
+		   (struct slice){});
 	bytes_close(&url);
 	network_send(p);
 }
@@ -86,7 +86,7 @@ static void
 begin_later(struct listener *f)
 {
 	f->call++; /* What still comes of the last one is late. */
-	world_after(world_draw(1000, 500000), NULL, begin, NULL, f);
+	world_after(world_draw(1000, 500000), nullptr, begin, nullptr, f);
 }
 
 static void
@@ -105,7 +105,7 @@ listen_for(void *listener)
 
 	if (world_now()->now_us - f->last_us > LISTENER_SILENCE_US)
 		hang_up(f);
-	world_after(LISTENER_SILENCE_US, NULL, listen_for, NULL, f);
+	world_after(LISTENER_SILENCE_US, nullptr, listen_for, nullptr, f);
 }
 
 void

@@ -38,7 +38,7 @@ begin(void *user, struct rk_error *err)
 	struct sim_machine *m = user;
 
 	(void)err;
-	m->now = (struct state){0};
+	m->now = (struct state){};
 	return RK_OK;
 }
 
@@ -115,7 +115,7 @@ machine_new_simulated(void)
 const struct rk_machine *
 machine_calls(const struct sim_machine *m)
 {
-	return m ? &m->calls : NULL;
+	return m ? &m->calls : nullptr;
 }
 
 void
@@ -152,7 +152,7 @@ machines_forget(rk_index first, const struct configuration *c)
 		return;
 	for (i = 0; i < c->voters.count; i++) {
 		m = w->hosts[c->voters.ids[i] - 1].machine;
-		all += m != NULL; /* A witness has none. */
+		all += m != nullptr; /* A witness has none. */
 		count += m && m->saved + 1 >= first;
 	}
 	check_that(CHECK_FORGOTTEN_IS_SAVED, count > all / 2,
@@ -164,8 +164,8 @@ machines_forget(rk_index first, const struct configuration *c)
 static struct state
 find_state(const struct checks *c)
 {
-	struct state s = {0};
-	struct bytes data = {0};
+	struct state s = {};
+	struct bytes data = {};
 	struct line line;
 	size_t at;
 

@@ -55,7 +55,7 @@ parse(const uint8_t *at, size_t *client, uint64_t *number)
 static bool
 parse_base64(const uint8_t *at, size_t *client, uint64_t *number)
 {
-	struct bytes mark = {0};
+	struct bytes mark = {};
 	bool is_mark;
 
 	is_mark = bytes_decode_base64(&mark, (const char *)at, BASE64_BYTES) &&

@@ -13,9 +13,9 @@
 
 /* Before each piece of memory. A host's pieces are a list. */
 struct block {
-	_Alignas(16) struct block *prev;
+	alignas(16) struct block *prev;
 	struct block *next;
-	struct host *host; /* NULL: the simulator's own. */
+	struct host *host; /* Null: the simulator's own. */
 	size_t size;
 	bool is_saved; /* An image needs its address, so it is not freed. */
 };
@@ -27,14 +27,14 @@ struct memory_image {
 	uint8_t data[];
 };
 
-_Static_assert(sizeof(struct block) % 16 == 0, "what follows is aligned");
+static_assert(sizeof(struct block) % 16 == 0, "what follows is aligned");
 
 static void
 chain(struct block *b)
 {
 	struct host *h = b->host;
 
-	b->prev = NULL;
+	b->prev = nullptr;
 	if (!h)
 		return;
 	h->memory_bytes += b->size;
@@ -76,7 +76,7 @@ static struct block *
 resize(struct block *b, size_t size)
 {
 	const bool stays = b && b->is_saved;
-	struct block *to = realloc(stays ? NULL : b, sizeof *b + size);
+	struct block *to = realloc(stays ? nullptr : b, sizeof *b + size);
 
 	assert(to);
 	if (stays)
@@ -89,7 +89,7 @@ resize(struct block *b, size_t size)
 void *
 mem_alloc(size_t count, size_t size)
 {
-	void *p = mem_resize(NULL, count, size);
+	void *p = mem_resize(nullptr, count, size);
 
 	memset(p, 0, count * size);
 	return p;
@@ -98,9 +98,9 @@ mem_alloc(size_t count, size_t size)
 void *
 mem_resize(void *p, size_t count, size_t size)
 {
-	struct block *b = p ? block_of(p) : NULL;
+	struct block *b = p ? block_of(p) : nullptr;
 	struct world *w = world_now();
-	struct host *h = b ? b->host : w ? w->running : NULL;
+	struct host *h = b ? b->host : w ? w->running : nullptr;
 
 	if (b)
 		unchain(b);
@@ -129,7 +129,7 @@ mem_grow(void *p, size_t *cap, size_t need, size_t size)
 void *
 mem_dup(const void *data, size_t len)
 {
-	void *copy = mem_resize(NULL, len, 1);
+	void *copy = mem_resize(nullptr, len, 1);
 
 	if (len)
 		memcpy(copy, data, len);
@@ -179,7 +179,7 @@ memory_drop(struct host *h)
 struct memory_image *
 memory_save(struct host *h)
 {
-	struct memory_image *all = NULL, *one;
+	struct memory_image *all = nullptr, *one;
 	struct block *b;
 
 	for (b = h->memory; b; b = b->next) {

@@ -82,12 +82,12 @@ append(struct world *w, size_t bytes)
 		parcel_new(0, (size_t)find_leader(w)->id, OPERATOR, 0);
 	const uint64_t until_us = after_us(w, LEAD_TIMEOUTS);
 	const uint64_t number = checks_entries();
-	struct bytes data = {0};
+	struct bytes data = {};
 
 	bytes_printf(&data, "%d.%" PRIu64 " ", CLIENT, number);
 	while (data.len < bytes)
 		bytes_printf(&data, "%" PRIx64, world_draw(0, UINT64_MAX));
-	parcel_set(p, "POST", "/v1/log", "", (struct slice){0},
+	parcel_set(p, "POST", "/v1/log", "", (struct slice){},
 		   (struct slice){data.data, data.len});
 	bytes_close(&data);
 	checks_sent(CLIENT, number);

@@ -139,7 +139,7 @@ repeat(const struct parcel *p)
 {
 	struct parcel *copy = parcel_new(p->from, p->to, p->life, p->call);
 
-	parcel_set(copy, p->method, p->url, p->headers, (struct slice){0},
+	parcel_set(copy, p->method, p->url, p->headers, (struct slice){},
 		   (struct slice){p->body, p->len});
 	return copy;
 }
@@ -151,7 +151,7 @@ network_answer_failed(const struct parcel *p, enum outbound_outcome outcome)
 
 	no->is_reply = true;
 	no->outcome = outcome;
-	parcel_set(no, "", "", "", (struct slice){0}, (struct slice){0});
+	parcel_set(no, "", "", "", (struct slice){}, (struct slice){});
 	network_send(no);
 }
 
@@ -159,7 +159,7 @@ static void
 deliver(struct parcel *p)
 {
 	struct world *w = world_now();
-	struct host *h = p->to ? &w->hosts[p->to - 1] : NULL;
+	struct host *h = p->to ? &w->hosts[p->to - 1] : nullptr;
 
 	if (!h) {
 		clients_arrive(p);
@@ -225,7 +225,7 @@ drop(void *parcel)
 void
 network_resume(struct parcel *p)
 {
-	world_after(0, NULL, arrive, drop, p);
+	world_after(0, nullptr, arrive, drop, p);
 }
 
 /* What becomes of it on its way; false: it does not arrive. */
@@ -248,7 +248,7 @@ send_copy(const struct parcel *p, uint64_t after_us)
 	struct parcel *copy = repeat(p);
 
 	copy->epoch = p->epoch;
-	world_after(after_us, NULL, arrive, drop, copy);
+	world_after(after_us, nullptr, arrive, drop, copy);
 }
 
 /* Another member says what `p` says: nobody may believe it. */
@@ -260,7 +260,7 @@ forge(const struct parcel *p, uint64_t after_us)
 	copy->who = who_member(p->from % world_now()->plan.hosts + 1);
 	copy->is_forged = true;
 	copy->epoch = p->epoch;
-	world_after(after_us, NULL, arrive, drop, copy);
+	world_after(after_us, nullptr, arrive, drop, copy);
 }
 
 static uint64_t
@@ -286,7 +286,7 @@ travel(struct parcel *p)
 	if (!p->is_reply && strncmp(p->url, "/v1/peer/", 9) == 0 &&
 	    strcmp(p->method, "GET") != 0 && fault_happens(FAULT_FORGED))
 		forge(p, us + world_draw(0, 500000));
-	world_after(us, NULL, arrive, drop, p);
+	world_after(us, nullptr, arrive, drop, p);
 	return us;
 }
 
@@ -299,7 +299,7 @@ enqueue(struct link *l, struct parcel *p)
 
 	while (*at)
 		at = &(*at)->next;
-	p->next = NULL;
+	p->next = nullptr;
 	*at = p;
 }
 
@@ -330,7 +330,7 @@ must_wait(const struct link *l, const struct parcel *p)
 	while (q &&
 	       (q->is_reply || q->life != p->life || q->call != p->follows))
 		q = q->next;
-	return q != NULL;
+	return q != nullptr;
 }
 
 static size_t
@@ -352,7 +352,7 @@ begin_turn(struct link *l)
 {
 	while (must_wait(l, l->queue))
 		enqueue(l, dequeue(l));
-	world_after(network_narrow_us(turn_bytes(l->queue)), NULL, end_turn,
+	world_after(network_narrow_us(turn_bytes(l->queue)), nullptr, end_turn,
 		    drop_queue, l);
 }
 

@@ -21,14 +21,14 @@ operator_ask(const char *method, const char *url, const char *body)
 	struct world *w = world_now();
 	size_t to = (size_t)world_draw(1, w->plan.hosts + 1);
 	struct parcel *p = parcel_new(0, to, OPERATOR, 0);
-	struct bytes text = {0};
+	struct bytes text = {};
 
-	world_say(NULL, "%s %s %s", method, url, body);
-	if (strcmp(url, "/v1/forget") == 0 && strstr(body, "erase") == NULL)
+	world_say(nullptr, "%s %s %s", method, url, body);
+	if (strcmp(url, "/v1/forget") == 0 && strstr(body, "erase") == nullptr)
 		checks_operator_forgets();
 	bytes_append_text(&text, body);
 	parcel_set(p, method, url, "Content-Type: application/json\n",
-		   (struct slice){0}, (struct slice){text.data, text.len});
+		   (struct slice){}, (struct slice){text.data, text.len});
 	bytes_close(&text);
 	network_send(p);
 }
@@ -194,12 +194,12 @@ operator_in_force(struct core_status *s)
 	const struct host *leader = faults_leader();
 
 	if (!leader)
-		return NULL;
+		return nullptr;
 	core_status(leader->node->core, s);
 	return s->configuration.index == s->committed_configuration.index ||
 			       only_forgets(s)
 		       ? &s->configuration.configuration
-		       : NULL;
+		       : nullptr;
 }
 
 /* One member at a time, as one should. */
@@ -215,7 +215,7 @@ restore(void *arg)
 	size_t i;
 
 	(void)arg;
-	world_after(AGAIN_US, NULL, restore, NULL, NULL);
+	world_after(AGAIN_US, nullptr, restore, nullptr, nullptr);
 	c = operator_in_force(&s);
 	if (!c || configuration_is_joint(c))
 		return;
@@ -242,13 +242,13 @@ restore(void *arg)
 void
 operator_restore(void)
 {
-	restore(NULL);
+	restore(nullptr);
 }
 
 void
 operator_arrive(const struct parcel *p)
 {
 	if (p->outcome == OUTBOUND_OK)
-		world_say(NULL, "operator: %d %s", p->status,
+		world_say(nullptr, "operator: %d %s", p->status,
 			  (const char *)p->body);
 }

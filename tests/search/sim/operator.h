@@ -18,7 +18,7 @@ void operator_erase(void);
 /* Ask anybody; for care.h. */
 void operator_ask(const char *method, const char *url, const char *body);
 
-/* The configuration that the leader has committed last; NULL: no leader, or a
+/* The configuration that the leader has committed last; null: no leader, or a
  * change is under way. */
 const struct configuration *operator_in_force(struct core_status *s);
 

@@ -33,7 +33,7 @@ find_in(const struct host *h, const char *dir, const char *suffix,
 			continue;
 		snprintf(path, sizeof path, "%s/%s", dir, name);
 		data = platter_peek(h->disk, path, &size);
-		line = data ? memmem(data, size, text, strlen(text)) : NULL;
+		line = data ? memmem(data, size, text, strlen(text)) : nullptr;
 		if (!line || (is_found && strcmp(path, p->path) < 0))
 			continue;
 		memcpy(p->path, path, sizeof path);
@@ -59,7 +59,7 @@ find_record(const struct host *h, struct place_on_disk *p)
 		if (memcmp(data + at, HEAD, sizeof HEAD - 1) != 0)
 			continue;
 		p->last = strtoull((const char *)data + at + sizeof HEAD - 1,
-				   NULL, 10);
+				   nullptr, 10);
 		if (!p->first)
 			p->first = p->last;
 	}
@@ -97,7 +97,7 @@ places_of_truncation(const struct host *h, rk_index index,
 	for (i = 0; (name = platter_entry(h->disk, DATA "log", i)); i++) {
 		snprintf(p->path, sizeof p->path, DATA "log/%s", name);
 		data = platter_peek(h->disk, p->path, &size);
-		found = data ? memmem(data, size, head, sizeof head) : NULL;
+		found = data ? memmem(data, size, head, sizeof head) : nullptr;
 		if (!found)
 			continue;
 		p->from = (size_t)(found - data) - 4;

@@ -19,7 +19,7 @@ platter_settle(struct platter *d)
 
 	if (!f)
 		return;
-	d->under_way = NULL;
+	d->under_way = nullptr;
 	file_write_out(f);
 }
 
@@ -185,7 +185,7 @@ void
 platter_close_all(struct platter *d)
 {
 	d->takes_time = false;
-	d->under_way = NULL;
+	d->under_way = nullptr;
 	memset(d->fds, 0, sizeof d->fds);
 	sweep(d);
 }
@@ -254,7 +254,7 @@ int
 platter_open(struct platter *d, const char *path, int flags)
 {
 	struct name *name = names_find(&d->seen, path);
-	struct file *f = name ? name->file : NULL;
+	struct file *f = name ? name->file : nullptr;
 
 	if (goes_wrong(d->faults.open_fails, FAULT_OPEN_FAILS))
 		return fail(world_chance(1, 2) ? EMFILE : EIO);
@@ -293,7 +293,7 @@ platter_place(struct platter *d, int fd)
 int
 platter_close(struct platter *d, int fd)
 {
-	at_fd(d, fd)->file = NULL;
+	at_fd(d, fd)->file = nullptr;
 	return 0;
 }
 
@@ -499,7 +499,7 @@ platter_entry(const struct platter *d, const char *dir, size_t i)
 		if (path_is_in(dir, d->seen.items[j].path) && i-- == 0)
 			return strrchr(d->seen.items[j].path, '/') + 1;
 	}
-	return NULL;
+	return nullptr;
 }
 
 const uint8_t *
@@ -508,7 +508,7 @@ platter_peek(const struct platter *d, const char *path, size_t *size)
 	const struct name *name = names_find(&d->seen, path);
 
 	*size = name ? name->file->size : 0;
-	return name ? name->file->seen : NULL;
+	return name ? name->file->seen : nullptr;
 }
 
 const uint8_t *

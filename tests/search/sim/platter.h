@@ -8,7 +8,6 @@
 #ifndef SIM_PLATTER_H
 #define SIM_PLATTER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -117,10 +116,10 @@ int platter_make_dir(struct platter *d, const char *path);
 bool platter_is_dir(const struct platter *d, const char *path);
 const char *platter_path_of(const struct platter *d, int fd);
 
-/* The name of the `i`th entry of a directory; NULL if there are fewer. */
+/* The name of the `i`th entry of a directory; null if there are fewer. */
 const char *platter_entry(const struct platter *d, const char *dir, size_t i);
 
-/* What a reader sees of a file, without a call; NULL: no such file. */
+/* What a reader sees of a file, without a call; null: no such file. */
 const uint8_t *platter_peek(const struct platter *d, const char *path,
 			    size_t *size);
 /* What a reader sees of each file, and what a power cut would leave of it. */

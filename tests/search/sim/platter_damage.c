@@ -6,7 +6,7 @@
 #include "faults.h"
 #include "platter_parts.h"
 
-/* Any file in that directory; NULL: there is none that is at rest. */
+/* Any file in that directory; null: there is none that is at rest. */
 static struct name *
 any_in(const struct platter *d, const char *dir)
 {
@@ -21,7 +21,7 @@ any_in(const struct platter *d, const char *dir)
 		    seen && seen->file == name->file)
 			return name;
 	}
-	return NULL;
+	return nullptr;
 }
 
 bool
@@ -37,7 +37,7 @@ platter_flip(struct platter *d, const char *dir,
 	damage = (struct damage){name->path, file_is_last(name->file, sector)};
 	if (!may(arg, &damage))
 		return false;
-	world_say(NULL, "a bit flips in %s", name->path);
+	world_say(nullptr, "a bit flips in %s", name->path);
 	at = sector * SECTOR_BYTES;
 	file_flip(name->file, at + (size_t)world_draw(0, SECTOR_BYTES));
 	/* A running member sees it once the cache has no room for it. */
@@ -56,7 +56,7 @@ platter_rot(struct platter *d, int fd, uint64_t at)
 	if (at >= f->kept_size || f->sectors[sector] ||
 	    f->flip_count == FLIPS_MOST)
 		return false;
-	world_say(NULL, "byte %" PRIu64 " of %s rots", at,
+	world_say(nullptr, "byte %" PRIu64 " of %s rots", at,
 		  d->fds[fd - FD_FIRST].path);
 	file_flip(f, (size_t)at);
 	file_forget_clean(f, sector * SECTOR_BYTES,
@@ -72,7 +72,7 @@ platter_spoil(struct platter *d, const char *path, size_t at)
 
 	if (f->flip_count == FLIPS_MOST)
 		return false;
-	world_say(NULL, "byte %zu of %s is spoiled", at, path);
+	world_say(nullptr, "byte %zu of %s is spoiled", at, path);
 	file_write_out(f);
 	file_flip(f, at);
 	file_forget_clean(f, at / SECTOR_BYTES * SECTOR_BYTES,
@@ -87,7 +87,7 @@ platter_clear(struct platter *d, const char *path, size_t from, size_t to)
 	struct file *f = names_find(&d->seen, path)->file;
 	size_t i;
 
-	world_say(NULL, "bytes %zu to %zu of %s are lost", from, to, path);
+	world_say(nullptr, "bytes %zu to %zu of %s are lost", from, to, path);
 	file_write_out(f);
 	memset(f->kept + from, 0, to - from);
 	memset(f->seen + from, 0, to - from);
@@ -192,7 +192,7 @@ platter_lose_file(struct platter *d, const char *dir)
 	if (!name || d->change_count)
 		return false;
 	path_copy(path, name->path);
-	world_say(NULL, "%s is lost", path);
+	world_say(nullptr, "%s is lost", path);
 	names_take(&d->kept, path);
 	names_take(&d->seen, path);
 	return true;
@@ -202,12 +202,12 @@ bool
 platter_shorten_file(struct platter *d, const char *dir)
 {
 	struct name *name = any_in(d, dir);
-	struct file *f = name ? name->file : NULL;
+	struct file *f = name ? name->file : nullptr;
 
 	if (!f || !f->kept_size || f->dirty_from != f->dirty_to)
 		return false;
 	f->kept_size = (size_t)world_draw(0, f->kept_size);
-	world_say(NULL, "%s has %zu bytes left", name->path, f->kept_size);
+	world_say(nullptr, "%s has %zu bytes left", name->path, f->kept_size);
 	file_power_cut(f);
 	/* Nothing is appended to a snapshot's header. It stays damaged, as
 	 * after a flipped bit, until it is replaced or removed. */

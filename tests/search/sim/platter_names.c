@@ -33,7 +33,7 @@ make_durable(struct platter *d, const struct change *c)
 		return;
 	}
 	names_put(&d->kept, c->to, c->file);
-	old = c->from[0] ? names_find(&d->kept, c->from) : NULL;
+	old = c->from[0] ? names_find(&d->kept, c->from) : nullptr;
 	if (old && old->file == c->file)
 		names_take(&d->kept, c->from);
 }

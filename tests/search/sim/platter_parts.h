@@ -20,7 +20,7 @@ struct change {
 };
 
 struct descriptor {
-	struct file *file; /* NULL: closed. */
+	struct file *file; /* Null: closed. */
 	char path[PATH_SIZE];
 	uint64_t at; /* Where the next read() or write() begins. */
 };
@@ -36,7 +36,7 @@ struct platter {
 	size_t file_count;
 	size_t sweep_at;
 	bool takes_time;
-	struct file *under_way; /* Its sync; NULL: none. */
+	struct file *under_way; /* Its sync; null: none. */
 	struct platter_faults faults;
 	bool is_damaged; /* Perhaps. */
 };

@@ -18,7 +18,7 @@ recording_begin(struct world *w, const char *path)
 	w->record = fopen(path, "w");
 	if (!w->record)
 		world_fail("%s cannot be written", path);
-	setvbuf(w->record, NULL, _IOLBF, BUFSIZ);
+	setvbuf(w->record, nullptr, _IOLBF, BUFSIZ);
 	/* Says that no step is missing. */
 	fprintf(w->record, "# complete\n");
 }
@@ -28,7 +28,7 @@ recording_end(struct world *w)
 {
 	if (w->record)
 		fclose(w->record);
-	w->record = NULL;
+	w->record = nullptr;
 }
 
 static void
@@ -61,7 +61,7 @@ record_start(struct event_log *r, const struct core_settings *settings,
 	     const struct core_start *start)
 {
 	const struct host *h = world_now()->running;
-	struct bytes line = {0};
+	struct bytes line = {};
 
 	if (!r || !world_now()->record || h->is_astray)
 		return;
@@ -74,7 +74,7 @@ record_start(struct event_log *r, const struct core_settings *settings,
 void
 record_event(struct event_log *r, rk_id id, const struct event *ev)
 {
-	struct bytes line = {0};
+	struct bytes line = {};
 
 	if (!r || !world_now()->record || world_now()->running->is_astray)
 		return;

@@ -54,27 +54,27 @@ static bool
 read_options(int argc, char **argv, struct options *o)
 {
 	static const struct option names[] = {
-		{"seed", required_argument, NULL, 's'},
-		{"steps", required_argument, NULL, 'n'},
-		{"count", required_argument, NULL, 'c'},
-		{"record", required_argument, NULL, 'r'},
-		{"witness", no_argument, NULL, 'w'},
-		{"no-witness", no_argument, NULL, 'W'},
-		{"verbose", no_argument, NULL, 'v'},
-		{NULL, 0, NULL, 0},
+		{"seed", required_argument, nullptr, 's'},
+		{"steps", required_argument, nullptr, 'n'},
+		{"count", required_argument, nullptr, 'c'},
+		{"record", required_argument, nullptr, 'r'},
+		{"witness", no_argument, nullptr, 'w'},
+		{"no-witness", no_argument, nullptr, 'W'},
+		{"verbose", no_argument, nullptr, 'v'},
+		{nullptr, 0, nullptr, 0},
 	};
 	int c;
 
-	while ((c = getopt_long(argc, argv, "", names, NULL)) != -1) {
+	while ((c = getopt_long(argc, argv, "", names, nullptr)) != -1) {
 		switch (c) {
 		case 's':
-			o->seed = strtoull(optarg, NULL, 10);
+			o->seed = strtoull(optarg, nullptr, 10);
 			break;
 		case 'n':
-			o->steps = strtoull(optarg, NULL, 10);
+			o->steps = strtoull(optarg, nullptr, 10);
 			break;
 		case 'c':
-			o->count = strtoull(optarg, NULL, 10);
+			o->count = strtoull(optarg, nullptr, 10);
 			break;
 		case 'r':
 			o->record = optarg;
@@ -179,11 +179,11 @@ seconds_now(void)
 int
 main(int argc, char **argv)
 {
-	struct options o = {.seed = (uint64_t)time(NULL),
+	struct options o = {.seed = (uint64_t)time(nullptr),
 			    .steps = 20000,
 			    .count = 1,
 			    .witness = ""};
-	struct totals sums = {0};
+	struct totals sums = {};
 	double start = seconds_now();
 	uint64_t i;
 

@@ -17,7 +17,7 @@
 /* How often a place in a log is looked for that may be damaged. */
 #define FLIP_TRIES 10
 
-/* One that may be harmed; NULL: none. */
+/* One that may be harmed; null: none. */
 static struct host *
 victim(void)
 {
@@ -31,7 +31,7 @@ victim(void)
 		if (care_may_harm(h))
 			return h;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* Damage on the platter is seen by the next start, or never: so there is one

@@ -48,7 +48,7 @@ ill(void)
 {
 	struct host *h = faults_any();
 
-	world_after(faults_while_us(1, 60), NULL, heal, NULL, h);
+	world_after(faults_while_us(1, 60), nullptr, heal, nullptr, h);
 	return h;
 }
 
@@ -132,7 +132,7 @@ fill_again(void *host)
 	if (world_now()->calm || !f->is_limited)
 		return;
 	f->space = world_chance(1, 2) ? 0 : world_draw(0, 40000);
-	world_after(faults_while_us(1, 10), NULL, fill_again, NULL, h);
+	world_after(faults_while_us(1, 10), nullptr, fill_again, nullptr, h);
 }
 
 /* Somebody else makes space and takes it again. */

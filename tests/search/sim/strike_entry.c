@@ -209,12 +209,12 @@ await_commit(void *arg)
 	if (is_just_committed())
 		cut_power(w->checks->known);
 	else if (world_chance(TRIES - 1, TRIES))
-		world_after(w->plan.think_us / 10, NULL, await_commit, NULL,
-			    arg);
+		world_after(w->plan.think_us / 10, nullptr, await_commit,
+			    nullptr, arg);
 }
 
 void
 strike_spoiled_last(void)
 {
-	await_commit(NULL);
+	await_commit(nullptr);
 }

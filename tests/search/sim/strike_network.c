@@ -20,7 +20,7 @@ mend(void *arg)
 static void
 mend_later(void)
 {
-	world_after(faults_while_us(2, 80), NULL, mend, NULL, NULL);
+	world_after(faults_while_us(2, 80), nullptr, mend, nullptr, nullptr);
 }
 
 static size_t
@@ -224,14 +224,14 @@ storm_elections(void *arg)
 	} else {
 		network_mend();
 	}
-	world_after(faults_while_us(1, 25), NULL, storm_elections, free, s);
+	world_after(faults_while_us(1, 25), nullptr, storm_elections, free, s);
 }
 
 void
 strike_election_storm(void)
 {
 	fault_count(FAULT_ELECTION_STORM);
-	world_after(0, NULL, storm_elections, free, storm_new());
+	world_after(0, nullptr, storm_elections, free, storm_new());
 }
 
 static void
@@ -243,7 +243,7 @@ flap(void *arg)
 		return;
 	network_cut(s->from, s->to, s->left & 1);
 	network_cut(s->to, s->from, s->left & 1);
-	world_after(faults_while_us(1, 15), NULL, flap, free, s);
+	world_after(faults_while_us(1, 15), nullptr, flap, free, s);
 }
 
 void
@@ -254,7 +254,7 @@ strike_flapping_link(void)
 	s->from = (size_t)faults_any()->id;
 	s->to = (size_t)faults_any()->id;
 	fault_count(FAULT_FLAPPING_LINK);
-	world_after(0, NULL, flap, free, s);
+	world_after(0, nullptr, flap, free, s);
 }
 
 /* ---- slow lines ---- */
@@ -311,7 +311,8 @@ strike_swizzle(void)
 			continue;
 		clog_all(i, us);
 		until = faults_while_us(1, 60);
-		world_after(until, NULL, unclog, NULL, (void *)(uintptr_t)i);
+		world_after(until, nullptr, unclog, nullptr,
+			    (void *)(uintptr_t)i);
 	}
 }
 

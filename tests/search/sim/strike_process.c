@@ -118,7 +118,7 @@ stop_next(void *host)
 	if (h->node)
 		host_stop(h);
 	if (h->id < w->plan.hosts)
-		world_after(faults_while_us(5, 40), NULL, stop_next, NULL,
+		world_after(faults_while_us(5, 40), nullptr, stop_next, nullptr,
 			    h + 1);
 }
 
@@ -147,7 +147,7 @@ storm_on(void *arg)
 		free(s);
 		return;
 	}
-	world_after(world_draw(50000, 500000), NULL, storm_on, free, s);
+	world_after(world_draw(50000, 500000), nullptr, storm_on, free, s);
 }
 
 void
@@ -159,7 +159,7 @@ strike_restart_storm(void)
 	fault_count(FAULT_RESTART_STORM);
 	s->host = faults_any();
 	s->left = world_draw(3, STORM_MOST);
-	world_after(0, NULL, storm_on, free, s);
+	world_after(0, nullptr, storm_on, free, s);
 }
 
 /* ---- pauses ---- */

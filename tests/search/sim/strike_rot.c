@@ -69,7 +69,7 @@ history_of(const struct host *h)
 	return h->node && !h->is_witness && !h->is_astray &&
 			       !h->node->apply.is_paused
 		       ? machine_history(h->node->machine)
-		       : NULL;
+		       : nullptr;
 }
 
 /* Whether its disk has lost some of [from, to) of its history. */
@@ -191,7 +191,7 @@ find_snapshot(const struct host *h, rk_index index)
 	size_t i;
 
 	for (i = 0; (name = platter_entry(h->disk, SNAPSHOTS, i)); i++) {
-		last = strtoull(name, NULL, 10);
+		last = strtoull(name, nullptr, 10);
 		if (strstr(name, ".json") && !strstr(name, ".tmp") &&
 		    last < index && last > found)
 			found = last;
@@ -274,14 +274,15 @@ go_on(void *arg)
 	if (world_now()->calm)
 		return;
 	rot_one();
-	world_after(faults_while_us(1, EVERY_MOST), NULL, go_on, NULL, arg);
+	world_after(faults_while_us(1, EVERY_MOST), nullptr, go_on, nullptr,
+		    arg);
 }
 
 void
 rot_begin(void)
 {
 	if (world_now()->plan.rots)
-		go_on(NULL);
+		go_on(nullptr);
 }
 
 static bool

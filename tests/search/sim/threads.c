@@ -46,7 +46,7 @@ go_on(struct writer *w, uint64_t after_us)
 	if (w->is_busy || w->has_failed || (!w->count && !w->asked))
 		return;
 	w->is_busy = true;
-	world_after(after_us, w->host, begin, NULL, w);
+	world_after(after_us, w->host, begin, nullptr, w);
 }
 
 /* Perhaps nothing has come for a while: then the last batch is proven, or is to
@@ -74,7 +74,7 @@ rest(struct writer *w)
 	uint64_t us = WRITER_IDLE_MS * 1000;
 
 	w->idle_us = world_now()->now_us + us;
-	world_after(us, w->host, prove, NULL, w);
+	world_after(us, w->host, prove, nullptr, w);
 }
 
 /* The batch has reached the disk. What was there before is proven by it; and an
@@ -136,7 +136,7 @@ term_in(const uint8_t *at, const uint8_t *end)
 	static const char key[] = "\"term\":";
 	const char *found = memmem(at, (size_t)(end - at), key, sizeof key - 1);
 
-	return found ? strtoull(found + sizeof key - 1, NULL, 10) : 0;
+	return found ? strtoull(found + sizeof key - 1, nullptr, 10) : 0;
 }
 
 static void
@@ -245,7 +245,7 @@ begin(void *writer)
 	w->now.elapsed_us = us;
 	w->host->synced_us = world_now()->now_us + us;
 	w->now.ended_ms = (host_clock_us(w->host) + us) / 1000;
-	world_after(us, w->host, report, NULL, w);
+	world_after(us, w->host, report, nullptr, w);
 }
 
 bool
@@ -343,7 +343,7 @@ push(struct job **list, struct job *job)
 	while (*list)
 		list = &(*list)->next;
 	*list = job;
-	job->next = NULL;
+	job->next = nullptr;
 }
 
 static struct job *
@@ -365,9 +365,9 @@ work(void *janitor)
 	job->run(job);
 	push(&j->ran, job);
 	host_wake(j->host, 0);
-	j->is_busy = j->todo != NULL;
+	j->is_busy = j->todo != nullptr;
 	if (j->is_busy)
-		world_after(world_draw(100, 20000), j->host, work, NULL, j);
+		world_after(world_draw(100, 20000), j->host, work, nullptr, j);
 }
 
 enum rk_code
@@ -389,7 +389,7 @@ janitor_submit(struct janitor *j, struct job *job)
 	if (j->is_busy)
 		return;
 	j->is_busy = true;
-	world_after(world_draw(100, 20000), j->host, work, NULL, j);
+	world_after(world_draw(100, 20000), j->host, work, nullptr, j);
 }
 
 bool
@@ -401,7 +401,7 @@ janitor_is_idle(const struct janitor *j)
 bool
 janitor_poll(struct janitor *j)
 {
-	bool any = j->ran != NULL;
+	bool any = j->ran != nullptr;
 	struct job *job;
 
 	while ((job = pop(&j->ran)))

@@ -46,7 +46,7 @@ witness_host(void)
 {
 	struct world *w = world_now();
 
-	return w->plan.witness ? &w->hosts[w->plan.witness - 1] : NULL;
+	return w->plan.witness ? &w->hosts[w->plan.witness - 1] : nullptr;
 }
 
 /* ---- what it has dropped ---- */
@@ -165,7 +165,7 @@ put_back(void *arg)
 	if (may_put_back(h, card)) {
 		fault_count(FAULT_CARD_PUT_BACK);
 		host_put_back(h, card->disk, &card->kept);
-		card->disk = NULL;
+		card->disk = nullptr;
 	}
 	card_free(card);
 }
@@ -183,7 +183,7 @@ strike_card_put_back(void)
 	assert(card);
 	*card = (struct card){platter_copy(h->disk), h->makings, h->kept,
 			      h->terms_kept[h->kept.last]};
-	world_after(faults_while_us(1, 40), NULL, put_back, card_free, card);
+	world_after(faults_while_us(1, 40), nullptr, put_back, card_free, card);
 }
 
 /* ---- a data member that is out for long ---- */
@@ -193,7 +193,7 @@ come_back(struct world *w)
 {
 	w->away->is_out = false;
 	host_start_later(w->away);
-	w->away = NULL;
+	w->away = nullptr;
 }
 
 /* When it returns, the leader often goes: only that has all entries. */
@@ -206,7 +206,8 @@ stay_out(void *arg)
 	if (!w->away)
 		return;
 	if (!witness_is_past_limit() && w->now_us < w->away_us) {
-		world_after(faults_while_us(1, 20), NULL, stay_out, NULL, arg);
+		world_after(faults_while_us(1, 20), nullptr, stay_out, nullptr,
+			    arg);
 		return;
 	}
 	if (witness_is_past_limit())
@@ -229,7 +230,8 @@ strike_out_past_limit(void)
 	w->away_us = w->now_us + faults_while_us(10, 10 * OUT_MOST);
 	h->is_out = true;
 	host_kill(h, world_chance(1, 2));
-	world_after(faults_while_us(10, 20), NULL, stay_out, NULL, NULL);
+	world_after(faults_while_us(10, 20), nullptr, stay_out, nullptr,
+		    nullptr);
 }
 
 void

@@ -8,7 +8,7 @@
 
 /* After the rest of the plan. */
 void witness_plan(struct world *w);
-/* NULL: there is none. */
+/* Null: there is none. */
 struct host *witness_host(void);
 
 /* Whether the witness runs, and says that it has dropped entries which a data

@@ -241,7 +241,7 @@ world_step(void)
 	/* A disk is damaged only while another has a copy. But its member may
 	 * go on with the witness alone until that has passed its limit. */
 	if (witness_sees_loss()) {
-		world_say(NULL, "the only copy of some entries is lost");
+		world_say(nullptr, "the only copy of some entries is lost");
 		world_stop(STOP_ONLY_COPY);
 	}
 	/* All that comes at one time comes before its pass. */
@@ -307,7 +307,7 @@ world_free(struct world *w)
 	checks_free(w->checks);
 	network_free(w->network);
 	free(w->tasks);
-	the_world = NULL;
+	the_world = nullptr;
 	free(w);
 }
 

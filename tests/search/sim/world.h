@@ -9,7 +9,6 @@
 #define SIM_WORLD_H
 
 #include <setjmp.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -63,7 +62,7 @@ struct host {
 	rk_index dropped;   /* The log of a witness begins after this. */
 	rk_index compacted; /* The same for a data member. */
 	struct platter *disk;
-	struct node *node;      /* NULL: it does not run. */
+	struct node *node;      /* Null: it does not run. */
 	struct node *repairing; /* It has no core yet, and asks the others. */
 	bool has_repaired;
 	struct repair_need need; /* For its next start. */
@@ -80,7 +79,7 @@ struct host {
 	bool was_erasing; /* At the last look at it. */
 	uint64_t boot_us; /* It does not start before. */
 	struct outbound *out;
-	struct sim_machine *machine; /* NULL: it has only the log. */
+	struct sim_machine *machine; /* Null: it has only the log. */
 	struct rk_settings *settings;
 	struct trace trace;
 	uint64_t life;          /* Counts its starts and ends. */
@@ -205,7 +204,7 @@ struct world {
 	struct host hosts[HOSTS_MOST]; /* plan.hosts of them. */
 	char cluster[512];
 	char cluster_id[STORE_ID_TEXT]; /* As soon as it has one. */
-	struct host *running;           /* Whose code runs now; NULL: none. */
+	struct host *running;           /* Whose code runs now; null: none. */
 	jmp_buf killed;                 /* Where to go if it is. */
 	struct task *tasks;             /* A heap by time. */
 	size_t task_count;
@@ -219,13 +218,13 @@ struct world {
 	enum stop stop;
 	jmp_buf stopped; /* Where to go then. */
 	bool verbose;
-	FILE *record; /* NULL: nothing is recorded. */
+	FILE *record; /* Null: nothing is recorded. */
 	struct network *network;
 	struct clients *clients;
 	struct listeners *listeners;
 	struct keepers *keepers;
 	struct checks *checks;
-	struct lasting *lasting;      /* NULL: no host keeps a fault now. */
+	struct lasting *lasting;      /* Null: no host keeps a fault now. */
 	uint64_t faults[FAULTS_MOST]; /* How often each was injected. */
 	uint64_t deaths;
 	uint64_t replaced; /* Members, after damage. */
@@ -251,11 +250,11 @@ void world_step(void);
 void world_add_host(void);
 
 /* A promise is broken: say which and how to see it again, and end. */
-_Noreturn void world_fail(const char *format, ...)
+[[noreturn]] void world_fail(const char *format, ...)
 	__attribute__((format(printf, 1, 2)));
 
 /* End the seed here. */
-_Noreturn void world_stop(enum stop why);
+[[noreturn]] void world_stop(enum stop why);
 
 /* A line for people, with time and host, if they asked for it. */
 void world_say(const struct host *h, const char *format, ...)
@@ -266,8 +265,8 @@ uint64_t world_draw(uint64_t from, uint64_t to);
 bool world_chance(unsigned of, unsigned in); /* `of` out of `in`. */
 void world_note(uint64_t what);              /* Into the hash. */
 
-/* Call `run` with `arg` in `after_us`. If `h` is not NULL only while it lives
- * this life; a paused host's tasks wait. `drop` (may be NULL) is called
+/* Call `run` with `arg` in `after_us`. If `h` is not null only while it lives
+ * this life; a paused host's tasks wait. `drop` (may be null) is called
  * instead of `run` if it does not come to that. */
 void world_after(uint64_t after_us, struct host *h, void (*run)(void *arg),
 		 void (*drop)(void *arg), void *arg);

@@ -57,7 +57,7 @@ copy_update(struct copy *copy, struct rk_client *client)
 					     1,
 				     .types = REPLICA_TYPES,
 				     .repeats = true};
-	const struct rk_key_read all = {.key = NULL};
+	const struct rk_key_read all = {};
 	struct rk_error err;
 	enum rk_code rc;
 
@@ -84,7 +84,7 @@ copy_hold(const struct copy *copy)
 	data.len =
 		(size_t)snprintf(text, sizeof text, "%zu next=%zu", next, next);
 	return rk_client_append_keyed(copy->cluster->quick, &batch, &keyed,
-				      NULL, NULL, &err) == RK_OK;
+				      nullptr, nullptr, &err) == RK_OK;
 }
 
 void

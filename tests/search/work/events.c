@@ -85,14 +85,14 @@ events_load(struct events *e, const char *path)
 	FILE *file = fopen(path, "re");
 	char line[LINE_BYTES];
 	struct event event;
-	bool ok = file != NULL;
+	bool ok = file != nullptr;
 
 	e->count = 0;
-	while (ok && fgets(line, sizeof line, file) != NULL) {
+	while (ok && fgets(line, sizeof line, file) != nullptr) {
 		ok = parse(line, &event);
 		events_add(e, &event);
 	}
-	if (file != NULL)
+	if (file != nullptr)
 		fclose(file);
 	return ok;
 }
@@ -101,5 +101,5 @@ void
 events_close(struct events *e)
 {
 	mem_free(e->rows);
-	*e = (struct events){.count = 0};
+	*e = (struct events){};
 }

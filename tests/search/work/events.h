@@ -8,7 +8,6 @@
 #ifndef WORK_EVENTS_H
 #define WORK_EVENTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

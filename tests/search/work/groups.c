@@ -26,13 +26,13 @@ job_at(const struct groups *g, rk_index index)
 static bool
 parse_record(const char *line, struct event *e)
 {
-	if (strstr(line, " cancelled") != NULL) {
+	if (strstr(line, " cancelled") != nullptr) {
 		e->what = EVENT_DROPPED;
 		return true;
 	}
 	e->what = EVENT_BACK;
 	return e->job != 0 && strstr(line, NEW_TRIES) == line &&
-	       strstr(line, " waits") != NULL;
+	       strstr(line, " waits") != nullptr;
 }
 
 void

@@ -113,7 +113,7 @@ remove_word(char *text, const char *word)
 {
 	char *const at = strstr(text, word);
 
-	if (at != NULL)
+	if (at != nullptr)
 		memset(at, ' ', strlen(word));
 }
 
@@ -145,7 +145,7 @@ compose(const struct init *i, const struct program *p, char text[2 * WORK_TEXT])
 }
 
 /* In the child: a shell need not know more than words. */
-_Noreturn static void
+[[noreturn]] static void
 become(const struct init *i, const struct program *p)
 {
 	const struct work *w = p->work;
@@ -162,7 +162,7 @@ become(const struct init *i, const struct program *p)
 	dup2(p->said, STDERR_FILENO);
 	snprintf(text, sizeof text, "set -f; exec %s %s/work-job %" PRIu64 "%s",
 		 program, i->site->helpers, w->number, w->command);
-	execl("/bin/sh", "sh", "-c", text, (char *)NULL);
+	execl("/bin/sh", "sh", "-c", text, (char *)nullptr);
 	_exit(127);
 }
 
@@ -211,7 +211,7 @@ child_of(pid_t parent)
 	snprintf(path, sizeof path, "/proc/%d/task/%d/children", parent,
 		 parent);
 	file = fopen(path, "re");
-	if (file == NULL)
+	if (file == nullptr)
 		return 0;
 	if (fscanf(file, "%d", &pid) != 1)
 		pid = 0;
@@ -235,7 +235,7 @@ upgrade(struct init *i)
 static void
 obey(struct init *i)
 {
-	const struct program *p, *found = NULL;
+	const struct program *p, *found = nullptr;
 	struct order order;
 	pid_t pid;
 
@@ -252,10 +252,11 @@ obey(struct init *i)
 		return;
 	}
 	for (p = i->programs; p < i->programs + i->count; p++) {
-		if (p->pid != 0 && (found == NULL || p->launch == order.launch))
+		if (p->pid != 0 &&
+		    (found == nullptr || p->launch == order.launch))
 			found = p;
 	}
-	if (found == NULL)
+	if (found == nullptr)
 		return;
 	/* The guard is the program's only child. With -j this is one of the
 	 * slots, so these are struck as well; and so is any child of a worker
@@ -284,7 +285,7 @@ list_programs(struct init *i)
 }
 
 /* As the first of its process namespace. */
-_Noreturn static void
+[[noreturn]] static void
 live(struct init *i)
 {
 	struct pollfd control = {i->control, POLLIN, 0};
@@ -293,10 +294,10 @@ live(struct init *i)
 
 	snprintf(name, sizeof name, "host%" PRIu64, i->id);
 	snprintf(path, sizeof path, "%s/%s.log", i->site->dir, name);
-	if (freopen(path, "ae", stderr) == NULL ||
+	if (freopen(path, "ae", stderr) == nullptr ||
 	    sethostname(name, strlen(name)) < 0 ||
-	    mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
-	    mount("none", "/proc", "proc", 0, NULL) < 0)
+	    mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) < 0 ||
+	    mount("none", "/proc", "proc", 0, nullptr) < 0)
 		_exit(126);
 	i->events = events_open(i->site->events);
 	setenv("WORK_EVENTS", i->site->events, 1);
@@ -366,7 +367,7 @@ host_start(struct host *h, const struct site *site)
 			prctl(PR_SET_PDEATHSIG, SIGKILL);
 			live(&init);
 		}
-		waitpid(pid, NULL, 0);
+		waitpid(pid, nullptr, 0);
 		_exit(0);
 	}
 	close(ends[0]);
@@ -382,7 +383,7 @@ host_lose(struct host *h)
 	/* The first process of a namespace ends after all others in it. */
 	first = child_of(h->pid);
 	kill(first != 0 ? first : h->pid, SIGKILL);
-	waitpid(h->pid, NULL, 0);
+	waitpid(h->pid, nullptr, 0);
 	close(h->control);
 	h->pid = 0;
 }

@@ -52,7 +52,7 @@ number_of(const char *name)
 {
 	const char *text = getenv(name);
 
-	return text != NULL ? strtoull(text, NULL, 10) : 0;
+	return text != nullptr ? strtoull(text, nullptr, 10) : 0;
 }
 
 /* The index at the end of $RAFT_IF. */
@@ -60,9 +60,9 @@ static uint64_t
 fence(void)
 {
 	const char *text = getenv("RAFT_IF");
-	const char *at = text != NULL ? strrchr(text, '=') : NULL;
+	const char *at = text != nullptr ? strrchr(text, '=') : nullptr;
 
-	return at != NULL ? strtoull(at + 1, NULL, 10) : 0;
+	return at != nullptr ? strtoull(at + 1, nullptr, 10) : 0;
 }
 
 /* The slot of a lock, from 0, is its job: one holder has it at a time. */
@@ -72,7 +72,7 @@ slot(void)
 	const char *text = getenv("RAFT_IF");
 	uint64_t number = 1;
 
-	if (text != NULL)
+	if (text != nullptr)
 		sscanf(text, "@lock/w%*u/@%" SCNu64, &number);
 	return number - 1;
 }
@@ -102,10 +102,11 @@ read_jobs(struct job *j)
 	char line[256], rest;
 
 	j->count = 0;
-	if (like.fence == 0 && (key == NULL || strncmp(key, "jobs/", 5) != 0 ||
-				strcmp(key, DELAYED_KEY) == 0))
+	if (like.fence == 0 &&
+	    (key == nullptr || strncmp(key, "jobs/", 5) != 0 ||
+	     strcmp(key, DELAYED_KEY) == 0))
 		return;
-	while (fgets(line, sizeof line, stdin) != NULL) {
+	while (fgets(line, sizeof line, stdin) != nullptr) {
 		if (sscanf(line, "job %" SCNu64 "%c", &like.job, &rest) < 1)
 			continue;
 		if (j->count == JOBS_MOST)
@@ -137,7 +138,7 @@ find_worker(void)
 
 	snprintf(path, sizeof path, "/proc/%d/stat", getppid());
 	file = fopen(path, "re");
-	if (file == NULL)
+	if (file == nullptr)
 		return 0;
 	if (fscanf(file, "%*d (%*[^)]) %*c %d", &pid) != 1 || pid == 1)
 		pid = 0;
@@ -173,7 +174,7 @@ work(struct job *j)
 	take_poison(j);
 	do {
 		tell(j, EVENT_STEP, 0);
-		nanosleep(&nap, NULL);
+		nanosleep(&nap, nullptr);
 	} while (clock_now_us() < end_us &&
 		 access(getenv("WORK_HEALED"), F_OK) < 0);
 	if ((j->writes && !write_run(j)) || chance % 11 == 0 ||
@@ -218,10 +219,10 @@ main(int argc, char **argv)
 		j.is_apart |= strcmp(argv[i], "apart") == 0;
 		j.is_cleanup |= strcmp(argv[i], "after") == 0;
 		if (argv[i][0] >= '0' && argv[i][0] <= '9')
-			j.most_ms = strtoull(argv[i], NULL, 10);
+			j.most_ms = strtoull(argv[i], nullptr, 10);
 	}
 	j.jobs[0] = (struct event){
-		.work = argc > 1 ? strtoull(argv[1], NULL, 10) : 0,
+		.work = argc > 1 ? strtoull(argv[1], nullptr, 10) : 0,
 		.host = number_of("WORK_HOST"),
 		.launch = number_of("WORK_LAUNCH"),
 		.fence = fence(),

@@ -108,19 +108,19 @@ find_in_log(const struct judge *j, enum what what, const struct event *about,
 		    e->job == about->job && e->fence < before)
 			return e;
 	}
-	return NULL;
+	return nullptr;
 }
 
 static bool
 is_set_aside(const struct judge *j, const struct event *about)
 {
-	return find_in_log(j, EVENT_ASIDE, about, UINT64_MAX) != NULL;
+	return find_in_log(j, EVENT_ASIDE, about, UINT64_MAX) != nullptr;
 }
 
 static bool
 is_dropped(const struct judge *j, const struct event *about)
 {
-	return find_in_log(j, EVENT_DROPPED, about, UINT64_MAX) != NULL;
+	return find_in_log(j, EVENT_DROPPED, about, UINT64_MAX) != nullptr;
 }
 
 /* Whether a cancel of the job was begun before the event `end`. */
@@ -169,8 +169,9 @@ is_back(const struct judge *j, uint64_t work, uint64_t job)
 	const struct event *aside =
 		find_in_log(j, EVENT_ASIDE, &about, UINT64_MAX);
 
-	return back != NULL && aside != NULL && back->fence > aside->fence &&
-	       !is_done(j, work, job) && !is_dropped(j, &about);
+	return back != nullptr && aside != nullptr &&
+	       back->fence > aside->fence && !is_done(j, work, job) &&
+	       !is_dropped(j, &about);
 }
 
 /* Whether the holder that made the entry `index` found a record from the
@@ -182,7 +183,7 @@ found_future(const struct judge *j, const struct event *about, uint64_t index)
 		find_in_log(j, EVENT_LOCKED, about, index + 1);
 	const struct event *told = find_in_log(j, EVENT_TOLD, about, index);
 
-	return locked != NULL && told != NULL &&
+	return locked != nullptr && told != nullptr &&
 	       told->ms > locked->ms + PERIOD_MS / 2;
 }
 
@@ -212,7 +213,7 @@ check_due(struct judge *j, const struct event *e)
 	const struct event *locked =
 		find_in_log(j, EVENT_LOCKED, e, e->fence + 1);
 
-	if (told == NULL || locked == NULL || locked->fence != e->fence ||
+	if (told == nullptr || locked == nullptr || locked->fence != e->fence ||
 	    work_is_forced(w, e->launch))
 		return;
 	if ((told->status == TOLD_DONE || told->told.ok_ms != 0) &&
@@ -476,7 +477,7 @@ on_end(struct judge *j, const struct event *e)
 
 /* ---- what programs say ---- */
 
-/* The last command that this program has run; NULL: none. */
+/* The last command that this program has run; null: none. */
 static const struct run *
 last_of(const struct judge *j, const struct event *program)
 {
@@ -487,7 +488,7 @@ last_of(const struct judge *j, const struct event *program)
 		    r->begin.launch == program->launch)
 			return r;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* Whether its command, if it has run one, ended like this. */
@@ -496,14 +497,14 @@ check_status(struct judge *j, const struct event *e)
 {
 	const struct run *last = last_of(j, e);
 
-	if (e->status > STATUS_OWN && e->status < 128 && last != NULL)
+	if (e->status > STATUS_OWN && e->status < 128 && last != nullptr)
 		report(j, VIOLATION_STATUS, e,
 		       "status %" PRIu64 ", but the command ran", e->status);
 	if (e->status < STATUS_OWN &&
-	    (last == NULL || !last->has_ended || last->status != e->status))
+	    (last == nullptr || !last->has_ended || last->status != e->status))
 		report(j, VIOLATION_STATUS, e,
 		       "status %" PRIu64 " is not the command's", e->status);
-	if (e->status == 0 && last != NULL && last->is_overtaken)
+	if (e->status == 0 && last != nullptr && last->is_overtaken)
 		report(j, VIOLATION_STATUS, e,
 		       "status 0 after another had its lock");
 }
@@ -516,7 +517,7 @@ check_recorded(struct judge *j, const struct event *e)
 	const struct run *r = last_of(j, e);
 	const struct event *l;
 
-	if (r == NULL || r->status != 0 || e->run != SAID_NOTHING)
+	if (r == nullptr || r->status != 0 || e->run != SAID_NOTHING)
 		return;
 	for (l = j->log.rows; l < j->log.rows + j->log.count; l++) {
 		if (l->work != e->work || l->job != e->job ||
@@ -539,7 +540,7 @@ check_skipped(struct judge *j, const struct event *e)
 	const struct work *w = work_of(j, e);
 	const struct run *r = j->runs + j->run_count;
 
-	if (w->is_hasty || last_of(j, e) != NULL)
+	if (w->is_hasty || last_of(j, e) != nullptr)
 		return;
 	if (work_is_forced(w, e->launch)) {
 		report(j, VIOLATION_SKIPPED, e, "--force has run nothing");
@@ -560,9 +561,9 @@ check_skipped(struct judge *j, const struct event *e)
 static void
 check_hasty(struct judge *j, const struct event *e)
 {
-	if (last_of(j, e) != NULL
+	if (last_of(j, e) != nullptr
 		    ? !is_done(j, e->work, e->job) && work_of(j, e)->tries == 1
-		    : find_in_log(j, EVENT_LOCKED, e, UINT64_MAX) == NULL)
+		    : find_in_log(j, EVENT_LOCKED, e, UINT64_MAX) == nullptr)
 		report(j, VIOLATION_STATUS, e, "status 0, but nobody does it");
 }
 
@@ -730,7 +731,7 @@ check_back(struct judge *j, const struct event *e)
 	const struct event *aside = find_in_log(j, EVENT_ASIDE, e, e->fence);
 	const struct event *back = find_in_log(j, EVENT_BACK, e, e->fence);
 
-	if (aside == NULL || (back != NULL && back->fence > aside->fence))
+	if (aside == nullptr || (back != nullptr && back->fence > aside->fence))
 		report(j, VIOLATION_REPEATED, e,
 		       "job %" PRIu64 " was put back twice", e->job);
 }
@@ -738,7 +739,7 @@ check_back(struct judge *j, const struct event *e)
 static void
 check_delay(struct judge *j, const struct event *e)
 {
-	if (find_in_log(j, EVENT_CAME, e, e->fence) != NULL)
+	if (find_in_log(j, EVENT_CAME, e, e->fence) != nullptr)
 		report(j, VIOLATION_REPEATED, e, "job %" PRIu64 " came twice",
 		       e->job);
 	if (e->ms < e->run)
@@ -746,7 +747,7 @@ check_delay(struct judge *j, const struct event *e)
 		       e->job);
 }
 
-/* The first of its jobs; NULL: it has not said that it began. */
+/* The first of its jobs; null: it has not said that it began. */
 static const struct run *
 run_of(const struct judge *j, const struct event *wrote)
 {
@@ -756,7 +757,7 @@ run_of(const struct judge *j, const struct event *wrote)
 		if (r->begin.work == wrote->work && r->begin.run == wrote->run)
 			return r;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* No command may write once another has that began the same later. */
@@ -766,8 +767,8 @@ check_write(struct judge *j, const struct event *wrote)
 	const struct run *run = run_of(j, wrote), *other;
 	const struct event *e;
 
-	for (e = j->log.rows; run != NULL && e < wrote; e++) {
-		other = e->what == EVENT_WROTE ? run_of(j, e) : NULL;
+	for (e = j->log.rows; run != nullptr && e < wrote; e++) {
+		other = e->what == EVENT_WROTE ? run_of(j, e) : nullptr;
 		if (other > run && other->begin.work == wrote->work &&
 		    other->begin.job == run->begin.job)
 			report(j, VIOLATION_WROTE, &run->begin,
@@ -815,7 +816,7 @@ check_record(struct judge *j, const struct event *e)
 {
 	const struct event *last = find_in_log(j, EVENT_TOLD, e, e->fence);
 	uint64_t every_ms = work_of(j, e)->is_for_ever ? 0 : PERIOD_MS;
-	uint64_t ok_ms = last != NULL ? last->told.ok_ms : 0;
+	uint64_t ok_ms = last != nullptr ? last->told.ok_ms : 0;
 	const struct told *t = &e->told;
 
 	if (t->every_ms != every_ms)
@@ -828,7 +829,7 @@ check_record(struct judge *j, const struct event *e)
 	if (e->status == TOLD_DONE ? !has_time_of_success(e, ok_ms)
 				   : t->ok_ms != ok_ms)
 		report(j, VIOLATION_RECORD, e, "its last success is wrong");
-	if (t->forced_ms != 0 && last != NULL &&
+	if (t->forced_ms != 0 && last != nullptr &&
 	    last->told.forced_ms != last->ms && e->ms != last->ms &&
 	    !found_future(j, e, e->fence))
 		report(j, VIOLATION_RECORD, e, "--force has moved the period");
@@ -842,7 +843,8 @@ check_true(struct judge *j, const struct event *told)
 		find_in_log(j, EVENT_LOCKED, told, told->fence);
 	const struct run *r;
 
-	for (r = j->runs; locked != NULL && r < j->runs + j->run_count; r++) {
+	for (r = j->runs; locked != nullptr && r < j->runs + j->run_count;
+	     r++) {
 		if (r->begin.fence == locked->fence && r->has_ended &&
 		    r->status == 0)
 			return;

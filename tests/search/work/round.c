@@ -69,8 +69,8 @@ struct round {
 	struct site site;
 	struct host hosts[HOSTS];
 	struct prng prng;
-	const char *keep; /* Where to copy all files to if it fails; or NULL. */
-	const char *fault; /* The only one; NULL: any. */
+	const char *keep; /* Where to copy all files to if it fails; or null. */
+	const char *fault; /* The only one; null: any. */
 	bool is_uneven;
 	uint64_t patience_ms;
 	int events, verdicts;
@@ -244,7 +244,8 @@ pass(struct round *r, struct strike *s, uint64_t ms)
 
 	while (clock_now_ms() < end_ms) {
 		nap_ms(AGAIN_MS);
-		if (s != NULL && s->kind != NULL && s->kind->again != NULL) {
+		if (s != nullptr && s->kind != nullptr &&
+		    s->kind->again != nullptr) {
 			s->step++;
 			s->kind->again(s);
 		}
@@ -281,7 +282,7 @@ start_script(const struct round *r, const char *as, const char *name)
 		 as, name, r->site.programs, r->site.dir, r->site.with.names,
 		 name);
 	output = popen(command, "re");
-	if (output == NULL)
+	if (output == nullptr)
 		abort();
 	return output;
 }
@@ -292,7 +293,7 @@ await_script(struct round *r, FILE *output)
 {
 	char line[8192];
 
-	while (fgets(line, sizeof line, output) != NULL)
+	while (fgets(line, sizeof line, output) != nullptr)
 		cluster_fail(&r->cluster, "%.*s", (int)strcspn(line, "\n"),
 			     line);
 	pclose(output);
@@ -394,15 +395,15 @@ static const struct fault {
 	int number;
 	bool to_guard;
 } faults[] = {
-	{"none", NULL, NULL, 0, false},
+	{"none", nullptr, nullptr, 0, false},
 	{"lose", lose, replace, 0, false},
 	{"freeze", freeze, thaw, 0, false},
 	{"unplug", unplug, plug, 0, false},
-	{"kill", NULL, NULL, SIGKILL, false},
-	{"end", NULL, NULL, SIGTERM, false},
-	{"pause", NULL, thaw, SIGSTOP, false},
-	{"kill-guard", NULL, NULL, SIGKILL, true},
-	{"pause-guard", NULL, thaw, SIGSTOP, true},
+	{"kill", nullptr, nullptr, SIGKILL, false},
+	{"end", nullptr, nullptr, SIGTERM, false},
+	{"pause", nullptr, thaw, SIGSTOP, false},
+	{"kill-guard", nullptr, nullptr, SIGKILL, true},
+	{"pause-guard", nullptr, thaw, SIGSTOP, true},
 };
 
 static bool
@@ -447,9 +448,10 @@ draw_nemesis(struct round *r)
 	do {
 		n = nemesis_at(prng_range(&r->prng, 0, nemesis_count()));
 		snprintf(name, sizeof name, " %s ", n->name);
-	} while (n->least_members > HOSTS || strstr(n->name, "disk") != NULL ||
-		 strstr(not_here, name) != NULL);
-	return prng_range(&r->prng, 0, 2) == 0 ? n : NULL;
+	} while (n->least_members > HOSTS ||
+		 strstr(n->name, "disk") != nullptr ||
+		 strstr(not_here, name) != nullptr);
+	return prng_range(&r->prng, 0, 2) == 0 ? n : nullptr;
 }
 
 static bool
@@ -473,19 +475,20 @@ static void
 limit_verdicts(struct round *r, const struct strike *s, const struct fault *f)
 {
 	const struct cluster *c = &r->cluster;
-	bool is_down = f->begin != NULL, is_deaf = false;
+	bool is_down = f->begin != nullptr, is_deaf = false;
 	const struct member *m;
 
 	for (m = c->members; m < c->members + HOSTS; m++) {
 		is_down |= m->pid == 0 || m->is_paused;
 		is_deaf |= is_cut_off(c, m->id);
 	}
-	if ((is_down || is_deaf) && (s->kind == NULL || s->kind->again == NULL))
+	if ((is_down || is_deaf) &&
+	    (s->kind == nullptr || s->kind->again == nullptr))
 		dprintf(r->verdicts,
 			"{\"may_be_healthy\":%" PRIu64
 			",\"during\":\"%s %s\"}\n",
 			is_down ? 0 : 1 + c->slowness, f->name,
-			s->kind != NULL ? s->kind->name : "");
+			s->kind != nullptr ? s->kind->name : "");
 }
 
 static void
@@ -493,12 +496,12 @@ strike(struct round *r, uint64_t n)
 {
 	const struct fault *f = &faults[prng_range(&r->prng, 0, LEN(faults))];
 	struct strike s = {.kind = draw_nemesis(r), .cluster = &r->cluster};
-	struct order order = {.number = 0};
+	struct order order = {};
 	struct host *h = choose(r, &order.launch);
 	/* For longer than the leases. */
 	bool is_long = prng_range(&r->prng, 0, 2) == 0;
 
-	if (r->fault != NULL) {
+	if (r->fault != nullptr) {
 		s.kind = nemesis_find(r->fault);
 		f = faults + LEN(faults) - 1;
 		while (f > faults && strcmp(f->name, r->fault) != 0)
@@ -506,13 +509,13 @@ strike(struct round *r, uint64_t n)
 	}
 	prng_init(&s.prng, r->site.seed * STRIKES + n);
 	cluster_note(&r->cluster, "-- %s host%" PRIu64 " %s", f->name, h->id,
-		     s.kind != NULL ? s.kind->name : "");
+		     s.kind != nullptr ? s.kind->name : "");
 	if (n % 3 == 1)
 		pause_groups(r, true, 1);
-	r->faults += f > faults || s.kind != NULL;
-	if (s.kind != NULL)
+	r->faults += f > faults || s.kind != nullptr;
+	if (s.kind != nullptr)
 		s.kind->begin(&s);
-	if (f->begin != NULL)
+	if (f->begin != nullptr)
 		f->begin(r, h);
 	order.number = f->number;
 	order.to_guard = f->to_guard;
@@ -524,13 +527,13 @@ strike(struct round *r, uint64_t n)
 	copy_save(r->copy);
 	dprintf(r->verdicts, "{\"may_be_healthy\":null}\n");
 	cluster_note(&r->cluster, "-- end");
-	if (s.kind != NULL)
+	if (s.kind != nullptr)
 		s.kind->end(&s);
-	if (f->end != NULL)
+	if (f->end != nullptr)
 		f->end(r, h);
 	if (n % 3 == 1)
 		pause_groups(r, false, r->cluster.has_clocks ? 3 : 100);
-	pass(r, NULL, prng_range(&r->prng, 0, 2000));
+	pass(r, nullptr, prng_range(&r->prng, 0, 2000));
 }
 
 /* ---- the verdict ---- */
@@ -552,17 +555,18 @@ record_number(const char *text, const char *name)
 {
 	const char *at = strstr(text, name);
 
-	return at != NULL ? strtoull(at + strlen(name), NULL, 10) : 0;
+	return at != nullptr ? strtoull(at + strlen(name), nullptr, 10) : 0;
 }
 
 static uint64_t
 record_time(const char *text, const char *name)
 {
 	const char *at = strstr(text, name);
-	struct tm tm = {.tm_sec = 0};
+	struct tm tm = {};
 
-	at = at != NULL ? strptime(at + strlen(name), "%FT%T", &tm) : NULL;
-	return at != NULL
+	at = at != nullptr ? strptime(at + strlen(name), "%FT%T", &tm)
+			   : nullptr;
+	return at != nullptr
 		       ? (uint64_t)timegm(&tm) * 1000 + record_number(at, ".")
 		       : 0;
 }
@@ -662,7 +666,8 @@ static bool
 load(struct round *r)
 {
 	/* Entries of keys that begin with @ must be asked for. */
-	const struct rk_key_read keys[] = {{.key = NULL}, {.key = "@once/*"}};
+	const struct rk_key_read keys[] = {{.key = nullptr},
+					   {.key = "@once/*"}};
 	const struct rk_key_read kept = {.key = RK_KEPT_KEY};
 	struct rk_read all = {.from = 1};
 	bool ok = events_load(&r->all, r->site.events);
@@ -829,8 +834,8 @@ prepare(struct round *r)
 	struct rk_error err;
 	char path[192];
 
-	if (mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
-	    mount("none", r->site.dir, "tmpfs", 0, NULL) < 0) {
+	if (mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) < 0 ||
+	    mount("none", r->site.dir, "tmpfs", 0, nullptr) < 0) {
 		fprintf(stderr, "work-round: %s: %s\n", r->site.dir,
 			strerror(errno));
 		return false;
@@ -881,7 +886,7 @@ run(struct round *r)
 	if (r->is_uneven)
 		stay_calm(r);
 	setup_set_clock(&r->cluster, &r->site, true);
-	pass(r, NULL, prng_range(&r->prng, 0, 2000));
+	pass(r, nullptr, prng_range(&r->prng, 0, 2000));
 	for (n = r->is_uneven ? STRIKES - 1 : 0; n < STRIKES; n++) {
 		strike(r, n);
 		if (n + 1 == old_strikes)
@@ -900,7 +905,7 @@ keep(const struct round *r)
 {
 	char command[512];
 
-	if (r->keep == NULL || r->cluster.failures == 0)
+	if (r->keep == nullptr || r->cluster.failures == 0)
 		return;
 	snprintf(command, sizeof command, "cp -a '%s' '%s/%" PRIu64 "'",
 		 r->site.dir, r->keep, r->site.seed);
@@ -964,7 +969,7 @@ main(int argc, char **argv)
 	const char *bin = getenv("RAFTKIT_BIN");
 	const char *helpers = getenv("RAFTKIT_TESTS");
 	const char *patience = getenv("PATIENCE");
-	const char *kind = NULL, *with = NULL;
+	const char *kind = nullptr, *with = nullptr;
 	uint64_t start_ms = clock_now_ms();
 	int i;
 
@@ -972,15 +977,16 @@ main(int argc, char **argv)
 	signal(SIGINT, on_signal);
 	signal(SIGALRM, on_signal);
 	alarm(ALARM_S);
-	r.site.programs = bin != NULL ? bin : "build/plain/bin";
-	r.site.helpers = helpers != NULL ? helpers : "build/plain/tests";
-	r.patience_ms = 1000 * (patience != NULL ? strtoull(patience, NULL, 10)
-						 : PATIENCE_S);
+	r.site.programs = bin != nullptr ? bin : "build/plain/bin";
+	r.site.helpers = helpers != nullptr ? helpers : "build/plain/tests";
+	r.patience_ms =
+		1000 * (patience != nullptr ? strtoull(patience, nullptr, 10)
+					    : PATIENCE_S);
 	for (i = 1; i < argc; i++) {
 		if (strncmp(argv[i], "--dir=", 6) == 0)
 			r.site.dir = argv[i] + 6;
 		else if (strncmp(argv[i], "--seed=", 7) == 0)
-			r.site.seed = strtoull(argv[i] + 7, NULL, 10);
+			r.site.seed = strtoull(argv[i] + 7, nullptr, 10);
 		else if (strncmp(argv[i], "--kind=", 7) == 0)
 			kind = argv[i] + 7;
 		else if (strncmp(argv[i], "--fault=", 8) == 0)
@@ -993,13 +999,13 @@ main(int argc, char **argv)
 			r.cluster.is_verbose = true;
 	}
 	works_draw(r.site.works, r.site.seed, kind);
-	r.is_uneven = r.site.seed % UNEVEN_SEEDS == 0 && r.fault == NULL &&
-		      (kind == NULL || strcmp(kind, "each") == 0);
+	r.is_uneven = r.site.seed % UNEVEN_SEEDS == 0 && r.fault == nullptr &&
+		      (kind == nullptr || strcmp(kind, "each") == 0);
 	if (r.is_uneven)
 		work_make_uneven(&r.site.works[WORKS - 1]);
 	if (!with_draw(&r.site.with, r.site.seed, with))
 		cluster_fail(&r.cluster, "no round can be with %s", with);
-	else if (r.site.dir == NULL || !prepare(&r))
+	else if (r.site.dir == nullptr || !prepare(&r))
 		cluster_fail(&r.cluster, "no cluster could be made");
 	else
 		run(&r);

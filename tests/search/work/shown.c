@@ -40,7 +40,7 @@ ask(struct output *o, const struct site *site, const char *command,
 		 "jq -r 'strings // (%s)'",
 		 site->programs, command, filter);
 	from = popen(line, "re");
-	if (from == NULL)
+	if (from == nullptr)
 		abort();
 	o->text[0] = '\n';
 	o->text[1 + fread(o->text + 1, 1, TEXT_BYTES - 2, from)] = '\0';
@@ -69,11 +69,11 @@ has(struct output *o, const char *format, ...)
 	vsnprintf(fact, sizeof fact, format, args);
 	va_end(args);
 	snprintf(line, sizeof line, "\n%s\n", fact);
-	if (strstr(o->text, line) != NULL)
+	if (strstr(o->text, line) != nullptr)
 		return true;
 	snprintf(o->why, SHOWN_WHY_BYTES, "no `%s` in: %.170s", fact,
 		 o->text + 1);
-	while ((p = strchr(o->why, '\n')) != NULL)
+	while ((p = strchr(o->why, '\n')) != nullptr)
 		*p = ';';
 	return false;
 }
@@ -84,7 +84,7 @@ count(const struct output *o, const char *part)
 	const char *at = o->text;
 	size_t n = 0;
 
-	for (; (at = strstr(at, part)) != NULL; at++)
+	for (; (at = strstr(at, part)) != nullptr; at++)
 		n++;
 	return n;
 }
@@ -204,7 +204,7 @@ shown_agrees(const struct site *site, const struct events *all,
 bool
 shown_drops(const struct site *site, char why[SHOWN_WHY_BYTES])
 {
-	const struct events none = {.count = 0};
+	const struct events none = {};
 	struct output drop = {.why = why};
 	const struct work *w;
 

@@ -34,7 +34,7 @@ is_ruled_out(const struct with *w, size_t i)
 
 	for (k = 0; k < i; k++) {
 		if (w->has[k] && strstr(circumstances[k].rules_out,
-					circumstances[i].name) != NULL)
+					circumstances[i].name) != nullptr)
 			return true;
 	}
 	return false;
@@ -50,11 +50,11 @@ with_draw(struct with *w, uint64_t seed, const char *names)
 	/* Not the numbers that draw the works. */
 	prng_init(&p, ~seed);
 	for (i = 0; i < WITH_COUNT; i++) {
-		w->has[i] =
-			names != NULL
-				? strstr(names, circumstances[i].name) != NULL
-				: prng_range(&p, 0, 100) <
-					  circumstances[i].percent;
+		w->has[i] = names != nullptr
+				    ? strstr(names, circumstances[i].name) !=
+					      nullptr
+				    : prng_range(&p, 0, 100) <
+					      circumstances[i].percent;
 		w->has[i] &= !is_ruled_out(w, i);
 		if (!w->has[i])
 			continue;
@@ -63,5 +63,5 @@ with_draw(struct with *w, uint64_t seed, const char *names)
 					circumstances[i].name);
 	}
 	/* In any order. */
-	return names == NULL || strlen(names) == strlen(w->names);
+	return names == nullptr || strlen(names) == strlen(w->names);
 }

@@ -3,7 +3,6 @@
 #ifndef WORK_WITH_H
 #define WORK_WITH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum circumstance {

@@ -169,7 +169,7 @@ works_draw(struct work works[WORKS], uint64_t seed, const char *kind)
 				   .number = (uint64_t)(w - works) + 1,
 				   .hosts = HOSTS,
 				   .copies = 1};
-		while (kind != NULL && strcmp(kind, kinds[w->kind]) != 0)
+		while (kind != nullptr && strcmp(kind, kinds[w->kind]) != 0)
 			w->kind = (w->kind + 1) % WORK_KINDS;
 		if (w->kind != WORK_LATEST) {
 			w->ttl_ms = prng_range(&p, 3000, 5000);

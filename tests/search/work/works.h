@@ -4,7 +4,6 @@
 #ifndef WORK_WORKS_H
 #define WORK_WORKS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -87,7 +86,7 @@ struct work {
 	char command[WORK_TEXT];    /* The options of work-job. */
 };
 
-/* All of one kind, `lock`, `once`, `each` or `latest`; NULL: of any. */
+/* All of one kind, `lock`, `once`, `each` or `latest`; null: of any. */
 void works_draw(struct work works[WORKS], uint64_t seed, const char *kind);
 
 /* Replace a work by a group on all hosts that has a long job and bad ones. */

@@ -61,7 +61,7 @@ tap_open(const char *name)
 static void
 receive(struct cable *c, struct way *w, int fd, uint64_t now_ns)
 {
-	struct frame f = {0}, **end;
+	struct frame f = {}, **end;
 	ssize_t len;
 
 	if (w->empty_ns < now_ns)
@@ -73,7 +73,7 @@ receive(struct cable *c, struct way *w, int fd, uint64_t now_ns)
 		w->empty_ns += (uint64_t)len * 8 * NS_PER_MS / c->kbit;
 		f.due_ns = w->empty_ns + c->delay_ns;
 		f.len = (size_t)len;
-		end = w->first == NULL ? &w->first : &w->last->next;
+		end = w->first == nullptr ? &w->first : &w->last->next;
 		w->last = *end = mem_alloc(1, sizeof f);
 		*w->last = f;
 	}
@@ -85,13 +85,14 @@ deliver(struct way *w, int fd, uint64_t now_ns)
 {
 	struct frame *f;
 
-	while ((f = w->first) != NULL && f->due_ns <= now_ns) {
+	while ((f = w->first) != nullptr && f->due_ns <= now_ns) {
 		/* It is lost if the device is down. */
 		(void)!write(fd, f->data, f->len);
 		w->first = f->next;
 		mem_free(f);
 	}
-	return f == NULL ? 1000 : 1 + (int)((f->due_ns - now_ns) / NS_PER_MS);
+	return f == nullptr ? 1000
+			    : 1 + (int)((f->due_ns - now_ns) / NS_PER_MS);
 }
 
 int
@@ -103,12 +104,12 @@ main(int argc, char **argv)
 	uint64_t now_ns;
 	int ms[2], i;
 
-	if (argc != 7 || (c.kbit = strtoull(argv[3], NULL, 10)) == 0)
+	if (argc != 7 || (c.kbit = strtoull(argv[3], nullptr, 10)) == 0)
 		errx(2, "usage: link-cable DEVICE DEVICE KBIT/S QUEUE-MS "
 			"ROUND-TRIP-MS LOSS-PERCENT");
-	c.queue_ns = strtoull(argv[4], NULL, 10) * NS_PER_MS;
-	c.delay_ns = strtoull(argv[5], NULL, 10) * NS_PER_MS / 2;
-	c.loss_percent = strtoull(argv[6], NULL, 10);
+	c.queue_ns = strtoull(argv[4], nullptr, 10) * NS_PER_MS;
+	c.delay_ns = strtoull(argv[5], nullptr, 10) * NS_PER_MS / 2;
+	c.loss_percent = strtoull(argv[6], nullptr, 10);
 	prng_init(&c.prng, prng_entropy());
 	for (i = 0; i < 2; i++)
 		ends[i].fd = tap_open(argv[1 + i]);

@@ -154,7 +154,7 @@ report_snapshot(struct drive *d, struct driven *n, const json_t *reply,
 	json_object_set(match, "index", json_object_get(reply, "match_index"));
 	json_object_set(match, "term", json_object_get(reply, "match_term"));
 	json_field_set(line, "match", match);
-	drive_step_steal(d, n, line, true, NULL);
+	drive_step_steal(d, n, line, true, nullptr);
 }
 
 /* What the node of a follower does with a whole snapshot: answer once the
@@ -223,7 +223,7 @@ is_reply(const json_t *message)
 {
 	const char *type = json_string_value(json_object_get(message, "type"));
 
-	return strstr(type, "_reply") != NULL;
+	return strstr(type, "_reply") != nullptr;
 }
 
 void
@@ -245,5 +245,5 @@ bag_lose(struct drive *d, const json_t *message, bool tell)
 	json_object_set(line, "peer", json_object_get(message, asked));
 	json_object_set(line, "stream", json_object_get(message, "stream"));
 	json_object_set(line, "request", json_object_get(message, "request"));
-	drive_step_steal(d, n, line, true, NULL);
+	drive_step_steal(d, n, line, true, nullptr);
 }

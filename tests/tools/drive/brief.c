@@ -25,7 +25,7 @@ append_range(struct bytes *text, rk_index from, rk_index to)
 static json_t *
 brief_persist(const struct effect_persist *p)
 {
-	struct bytes text = {0};
+	struct bytes text = {};
 
 	bytes_printf(&text, "#%" PRIu64, p->seq);
 	if (p->has_hard_state)
@@ -52,7 +52,7 @@ brief_sends(const struct effects *fx)
 	size_t i;
 
 	for (i = 0; i < fx->send_count; i++) {
-		struct bytes text = {0};
+		struct bytes text = {};
 
 		json_message_brief(&text, &fx->send[i].message);
 		if (fx->send[i].gate)
@@ -156,7 +156,7 @@ void
 json_effects_brief(json_t *line, const struct core *core,
 		   const struct effects *fx)
 {
-	struct bytes text = {0};
+	struct bytes text = {};
 
 	if (fx->persist.seq)
 		json_field_set(line, "persist", brief_persist(&fx->persist));

@@ -25,7 +25,7 @@ struct drive {
 	 * {"gate":..,"message":..}; and its weight. See bag.h. */
 	json_t *bag;
 	size_t bag_weight;
-	json_t *last; /* What the last step did, as a whole; NULL: none yet. */
+	json_t *last; /* What the last step did, as a whole; null: none yet. */
 };
 
 void drive_init(struct drive *d, FILE *out);
@@ -34,20 +34,20 @@ void drive_close(struct drive *d);
 /* One line of input, without its newline; prints what comes of it. */
 void drive_line(struct drive *d, struct slice line);
 
-/* NULL if there is none. Valid until the next core is made. */
+/* Null if there is none. Valid until the next core is made. */
 struct driven *drive_find(const struct drive *d, rk_id id);
 
 /* Start `n` from a "new" object, and say so. */
-RK_CHECKED enum rk_code drive_start(struct drive *d, struct driven *n,
-				    uint64_t now_ms, const json_t *object,
-				    struct rk_error *err);
+[[nodiscard]] enum rk_code drive_start(struct drive *d, struct driven *n,
+				       uint64_t now_ms, const json_t *object,
+				       struct rk_error *err);
 
 /* Its unsent messages are gone, and so is the core. */
 void drive_crash(struct drive *d, struct driven *n);
 
 /* Step a core by an event line and print what it does, or why not. With
  * `show_cause` the event is printed, too. Releases `line`. 0 if it was done;
- * `effects`, if not NULL, are borrowed until its next step. */
+ * `effects`, if not null, are borrowed until its next step. */
 int drive_step_steal(struct drive *d, struct driven *n, json_t *line,
 		     bool show_cause, struct effects *effects);
 

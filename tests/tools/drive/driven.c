@@ -17,7 +17,7 @@ driven_find_peer(const struct driven *n, rk_id id)
 	for (i = 0; i < n->peer_count; i++)
 		if (n->peers[i].id == id)
 			return &n->peers[i];
-	return NULL;
+	return nullptr;
 }
 
 static struct driven_peer *
@@ -403,7 +403,7 @@ void
 driven_crash(struct driven *n)
 {
 	core_free(n->core);
-	n->core = NULL;
+	n->core = nullptr;
 	json_array_clear(n->pending);
 }
 

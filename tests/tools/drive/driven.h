@@ -22,7 +22,7 @@ struct driven_peer {
 
 struct driven {
 	rk_id id;
-	struct core *core; /* NULL while it is crashed. */
+	struct core *core; /* Null while it is crashed. */
 	uint64_t now_ms;   /* Of its last event. */
 	uint64_t deadline_ms;
 	rk_id witness;              /* For events that name none. */
@@ -39,16 +39,16 @@ struct driven {
 };
 
 /* Start or restart it from the "new" object; it is as it was on failure. */
-RK_CHECKED enum rk_code driven_start(struct driven *n, uint64_t now_ms,
-				     const json_t *object,
-				     struct rk_error *err);
+[[nodiscard]] enum rk_code driven_start(struct driven *n, uint64_t now_ms,
+					const json_t *object,
+					struct rk_error *err);
 void driven_crash(struct driven *n);
 
 /* The "new" object that it would be restarted from. The caller releases it. */
 json_t *driven_disk(const struct driven *n);
 void driven_close(struct driven *n);
 
-/* The memory of `id`; NULL if nothing was ever sent to it. */
+/* The memory of `id`; null if nothing was ever sent to it. */
 const struct driven_peer *driven_find_peer(const struct driven *n, rk_id id);
 
 /* Remember what a step that succeeded did. `line` are its effects as JSON. */

@@ -21,7 +21,7 @@ find_peer(const json_t *list, const char *key)
 	size_t i;
 
 	if (!bytes_parse_u64(key, strlen(key), LIMIT_NUMBER, &id))
-		return NULL;
+		return nullptr;
 	for (i = 0; i < json_array_size(list); i++) {
 		const json_t *item = json_array_get(list, i);
 		const json_t *peer = json_object_get(item, "peer");
@@ -29,7 +29,7 @@ find_peer(const json_t *list, const char *key)
 		if (peer && (uint64_t)json_integer_value(peer) == id)
 			return item;
 	}
-	return NULL;
+	return nullptr;
 }
 
 static const json_t *
@@ -97,7 +97,7 @@ complain(struct drive *d, const char *who, const json_t *want, const json_t *is)
 	return false;
 }
 
-/* What is known of `who`; NULL: nothing. The caller releases it. */
+/* What is known of `who`; null: nothing. The caller releases it. */
 static json_t *
 look_up(const struct drive *d, const char *who)
 {
@@ -108,10 +108,10 @@ look_up(const struct drive *d, const char *who)
 	if (strcmp(who, "last") == 0)
 		return json_incref(d->last);
 	if (!bytes_parse_u64(who, strlen(who), LIMIT_NUMBER, &id))
-		return NULL;
+		return nullptr;
 	n = drive_find(d, id);
 	if (!n || !n->core)
-		return NULL;
+		return nullptr;
 	status = json_object();
 	json_status_write(status, n->core);
 	return status;

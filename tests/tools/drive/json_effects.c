@@ -13,7 +13,7 @@ static const char *const status_name[] = {
 	[RESULT_LOST] = "lost",
 	[RESULT_REFUSED] = "refused",
 };
-_Static_assert(LEN(status_name) == RESULT_REFUSED + 1, "name every status");
+static_assert(LEN(status_name) == RESULT_REFUSED + 1, "name every status");
 
 const char *
 json_effects_result_name(enum result_status status)
@@ -57,7 +57,7 @@ size_of(const struct event *ev, const struct effect_persist *p, rk_index index)
 	return 0;
 }
 
-/* The configurations among the appended entries; NULL: none. */
+/* The configurations among the appended entries; null: none. */
 static json_t *
 write_configurations(const struct event *ev, const struct effect_persist *p)
 {
@@ -83,7 +83,7 @@ write_configurations(const struct event *ev, const struct effect_persist *p)
 	if (json_array_size(list) > 0)
 		return list;
 	json_decref(list);
-	return NULL;
+	return nullptr;
 }
 
 static json_t *

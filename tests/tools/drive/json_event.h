@@ -15,10 +15,10 @@ struct json_event {
 };
 
 /* `n` has a core. On success the caller closes `e` with json_event_close(). */
-RK_CHECKED enum rk_code json_event_read(const struct driven *n,
-					const json_t *line,
-					struct json_event *e,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code json_event_read(const struct driven *n,
+					   const json_t *line,
+					   struct json_event *e,
+					   struct rk_error *err);
 void json_event_close(struct json_event *e);
 
 /* "time", "receive", ... */

@@ -89,7 +89,7 @@ json_field_write(enum json_field_kind kind, const void *place)
 		return json_boolean(*(const bool *)place);
 	}
 	assert(false);
-	return NULL;
+	return nullptr;
 }
 
 static bool
@@ -107,12 +107,12 @@ enum rk_code
 json_field_numbers(const json_t *object, const char *name, uint64_t max,
 		   uint64_t **numbers, size_t *count, struct rk_error *err)
 {
-	json_t *array = NULL;
+	json_t *array = nullptr;
 	uint64_t *list;
 	enum rk_code rc;
 	size_t i;
 
-	*numbers = NULL;
+	*numbers = nullptr;
 	*count = 0;
 	rc = json_field_array(object, name, &array, err);
 	if (rc || !array)
@@ -231,7 +231,7 @@ json_field_meta(const json_t *object, struct snapshot_meta *meta,
 		struct rk_error *err)
 {
 	struct configuration_at *at = &meta->configuration;
-	json_t *sets = NULL;
+	json_t *sets = nullptr;
 	enum rk_code rc;
 
 	rc = json_field_log_end(object, "index", "term", &meta->last, err);

@@ -18,53 +18,55 @@ enum json_field_kind {
 
 bool json_field_is_missing(const json_t *object, const char *name);
 
-RK_CHECKED enum rk_code json_field_u64(const json_t *object, const char *name,
-				       uint64_t *n, struct rk_error *err);
-RK_CHECKED enum rk_code json_field_text(const json_t *object, const char *name,
-					const char **text,
-					struct rk_error *err);
-RK_CHECKED enum rk_code json_field_array(const json_t *object, const char *name,
-					 json_t **array, struct rk_error *err);
-RK_CHECKED enum rk_code json_field_object(const json_t *object,
-					  const char *name, json_t **value,
+[[nodiscard]] enum rk_code json_field_u64(const json_t *object,
+					  const char *name, uint64_t *n,
 					  struct rk_error *err);
+[[nodiscard]] enum rk_code json_field_text(const json_t *object,
+					   const char *name, const char **text,
+					   struct rk_error *err);
+[[nodiscard]] enum rk_code json_field_array(const json_t *object,
+					    const char *name, json_t **array,
+					    struct rk_error *err);
+[[nodiscard]] enum rk_code json_field_object(const json_t *object,
+					     const char *name, json_t **value,
+					     struct rk_error *err);
 
 /* The field of `kind` into `place`; and out of it. */
-RK_CHECKED enum rk_code json_field_read(const json_t *object, const char *name,
-					enum json_field_kind kind, void *place,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code json_field_read(const json_t *object,
+					   const char *name,
+					   enum json_field_kind kind,
+					   void *place, struct rk_error *err);
 json_t *json_field_write(enum json_field_kind kind, const void *place);
 
 /* Whether a list holds the integer `n`; what is no list does not. */
 bool json_field_holds(const json_t *list, uint64_t n);
 
 /* Each number of an array, at most `max`. The caller frees `*numbers` with
- * mem_free(). Missing: NULL and 0. */
-RK_CHECKED enum rk_code json_field_numbers(const json_t *object,
-					   const char *name, uint64_t max,
-					   uint64_t **numbers, size_t *count,
-					   struct rk_error *err);
+ * mem_free(). Missing: null and 0. */
+[[nodiscard]] enum rk_code json_field_numbers(const json_t *object,
+					      const char *name, uint64_t max,
+					      uint64_t **numbers, size_t *count,
+					      struct rk_error *err);
 
 /* Ids in any order, each once. */
-RK_CHECKED enum rk_code json_field_ids(const json_t *object, const char *name,
-				       struct id_set *set,
-				       struct rk_error *err);
+[[nodiscard]] enum rk_code json_field_ids(const json_t *object,
+					  const char *name, struct id_set *set,
+					  struct rk_error *err);
 
 /* Index and term, in fields of these names. */
-RK_CHECKED enum rk_code json_field_log_end(const json_t *object,
-					   const char *index, const char *term,
-					   struct log_end *end,
-					   struct rk_error *err);
+[[nodiscard]] enum rk_code
+json_field_log_end(const json_t *object, const char *index, const char *term,
+		   struct log_end *end, struct rk_error *err);
 
 /* `voters`, `old` and `learners`; refused if they contradict one another. */
-RK_CHECKED enum rk_code json_field_configuration(const json_t *object,
-						 struct configuration *c,
-						 struct rk_error *err);
+[[nodiscard]] enum rk_code json_field_configuration(const json_t *object,
+						    struct configuration *c,
+						    struct rk_error *err);
 
 /* `index`, `term` and `configuration`. */
-RK_CHECKED enum rk_code json_field_meta(const json_t *object,
-					struct snapshot_meta *meta,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code json_field_meta(const json_t *object,
+					   struct snapshot_meta *meta,
+					   struct rk_error *err);
 
 /* What the above would read. */
 json_t *json_field_from_u64(uint64_t n);

@@ -11,7 +11,7 @@ json_log_close(struct json_log *log)
 	mem_free(log->runs);
 	mem_free(log->sizes);
 	mem_free(log->configurations);
-	*log = (struct json_log){0};
+	*log = (struct json_log){};
 }
 
 static enum rk_code
@@ -64,7 +64,7 @@ static enum rk_code
 read_configurations(const json_t *object, rk_index base, struct json_log *log,
 		    struct rk_error *err)
 {
-	json_t *array = NULL;
+	json_t *array = nullptr;
 	enum rk_code rc;
 	size_t i;
 

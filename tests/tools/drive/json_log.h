@@ -19,9 +19,10 @@ struct json_log {
  * (default: all 0) and `configurations` beside it. The first entry's index is
  * base + 1, and the configurations lie in the stretch, in order. `log` is zero
  * before; on failure it is so again. */
-RK_CHECKED enum rk_code json_log_read(const json_t *object, const char *terms,
-				      rk_index base, struct json_log *log,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code json_log_read(const json_t *object,
+					 const char *terms, rk_index base,
+					 struct json_log *log,
+					 struct rk_error *err);
 void json_log_close(struct json_log *log);
 
 #endif /* DRIVE_JLOG_H */

@@ -181,7 +181,7 @@ json_message_read(const json_t *object, rk_id to, struct json_message *m,
 {
 	enum rk_code rc;
 
-	*m = (struct json_message){0};
+	*m = (struct json_message){};
 	rc = read_envelope(object, to, &m->message, err);
 	if (rc)
 		return rc;
@@ -205,7 +205,7 @@ void
 json_message_close(struct json_message *m)
 {
 	json_log_close(&m->log);
-	*m = (struct json_message){0};
+	*m = (struct json_message){};
 }
 
 static void

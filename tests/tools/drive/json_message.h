@@ -17,9 +17,9 @@ struct json_message {
 
 /* `to` is whom it is for if it does not say. On success the caller closes
  * `m` with json_message_close(). */
-RK_CHECKED enum rk_code json_message_read(const json_t *object, rk_id to,
-					  struct json_message *m,
-					  struct rk_error *err);
+[[nodiscard]] enum rk_code json_message_read(const json_t *object, rk_id to,
+					     struct json_message *m,
+					     struct rk_error *err);
 void json_message_close(struct json_message *m);
 
 json_t *json_message_write(const struct message *m);

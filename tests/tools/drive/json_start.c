@@ -59,7 +59,7 @@ find_setting(const char *name)
 		if (strcmp(settings[i].name, name) == 0 ||
 		    strcmp(settings[i].name, with_unit) == 0)
 			return &settings[i];
-	return NULL;
+	return nullptr;
 }
 
 /* Settings that were not given fit those that were, so that one who shortens
@@ -94,7 +94,7 @@ static enum rk_code
 read_settings(const json_t *object, struct core_settings *s,
 	      struct rk_error *err)
 {
-	json_t *given = NULL;
+	json_t *given = nullptr;
 	const char *why;
 	enum rk_code rc;
 	void *at;
@@ -148,7 +148,7 @@ static enum rk_code
 read_snapshot(const json_t *object, struct core_start *start,
 	      struct rk_error *err)
 {
-	json_t *meta = NULL;
+	json_t *meta = nullptr;
 	enum rk_code rc;
 
 	rc = json_field_object(object, "snapshot", &meta, err);
@@ -157,7 +157,7 @@ read_snapshot(const json_t *object, struct core_start *start,
 	start->snapshot.configuration.configuration = start->initial;
 	rc = json_field_meta(meta, &start->snapshot, err);
 	if (start->snapshot.last.index == 0 && start->snapshot.last.term == 0)
-		start->snapshot = (struct snapshot_meta){0};
+		start->snapshot = (struct snapshot_meta){};
 	return rc;
 }
 
@@ -224,10 +224,10 @@ configurations_error(const struct json_start *s)
 		if (!configuration_is_valid(
 			    &s->log.configurations[i].configuration))
 			return "a configuration in the log has no voters";
-	return NULL;
+	return nullptr;
 }
 
-/* What of the parts contradicts the others; NULL: nothing. */
+/* What of the parts contradicts the others; null: nothing. */
 static const char *
 contradiction(const struct json_start *s)
 {
@@ -344,5 +344,5 @@ void
 json_start_close(struct json_start *s)
 {
 	json_log_close(&s->log);
-	*s = (struct json_start){0};
+	*s = (struct json_start){};
 }

@@ -16,10 +16,10 @@ struct json_start {
 };
 
 /* On success the caller closes `s` with json_start_close(). */
-RK_CHECKED enum rk_code json_start_read(rk_id id, uint64_t now_ms,
-					const json_t *object,
-					struct json_start *s,
-					struct rk_error *err);
+[[nodiscard]] enum rk_code json_start_read(rk_id id, uint64_t now_ms,
+					   const json_t *object,
+					   struct json_start *s,
+					   struct rk_error *err);
 void json_start_close(struct json_start *s);
 
 #endif /* DRIVE_JSTART_H */

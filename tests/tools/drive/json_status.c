@@ -82,7 +82,7 @@ json_status_write(json_t *line, const struct core *core)
 static json_t *
 brief_log(const struct core *core, const struct core_status *s)
 {
-	struct bytes text = {0};
+	struct bytes text = {};
 	json_t *value;
 	rk_index i;
 

@@ -9,7 +9,7 @@
 #include "drive.h"
 
 /* A line that names no core. */
-RK_CHECKED enum rk_code layer_command(struct drive *d, const json_t *line,
-				      struct rk_error *err);
+[[nodiscard]] enum rk_code layer_command(struct drive *d, const json_t *line,
+					 struct rk_error *err);
 
 #endif /* DRIVE_LAYER_H */

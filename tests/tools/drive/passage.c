@@ -11,8 +11,8 @@
 
 /* Of `settle` and `run`. */
 struct reach {
-	const json_t *among; /* Ids; NULL: all. */
-	const json_t *cut;   /* [[from,to],..]; NULL: no link. */
+	const json_t *among; /* Ids; null: all. */
+	const json_t *cut;   /* [[from,to],..]; null: no link. */
 	size_t steps;
 };
 
@@ -44,7 +44,7 @@ is_reached(const struct reach *r, const struct driven *n)
 static void
 carry(struct drive *d, struct reach *r, bool *moved)
 {
-	json_t *messages = bag_take(d, NULL, BAG_MESSAGES, false);
+	json_t *messages = bag_take(d, nullptr, BAG_MESSAGES, false);
 	size_t i;
 
 	for (i = 0; i < json_array_size(messages); i++) {
@@ -92,10 +92,10 @@ static enum rk_code
 read_reach(struct drive *d, const json_t *value, struct reach *r,
 	   struct rk_error *err)
 {
-	json_t *among = NULL, *cut = NULL;
+	json_t *among = nullptr, *cut = nullptr;
 	enum rk_code rc;
 
-	*r = (struct reach){0};
+	*r = (struct reach){};
 	d->quiet = false;
 	if (json_is_true(value))
 		return RK_OK;
@@ -124,11 +124,11 @@ passage_settle(struct drive *d, const json_t *value, struct rk_error *err)
 	return rc;
 }
 
-/* Whose time comes first; NULL: nobody's. */
+/* Whose time comes first; null: nobody's. */
 static struct driven *
 next_due(const struct drive *d, const struct reach *r)
 {
-	struct driven *next = NULL;
+	struct driven *next = nullptr;
 	size_t i;
 
 	for (i = 0; i < d->count; i++) {

@@ -7,9 +7,9 @@
 
 /* The commands of these names; scenario/README.md says what they mean.
  * RK_FAILED if there is no end to it, or no leader where one is waited for. */
-RK_CHECKED enum rk_code passage_settle(struct drive *d, const json_t *value,
+[[nodiscard]] enum rk_code passage_settle(struct drive *d, const json_t *value,
+					  struct rk_error *err);
+[[nodiscard]] enum rk_code passage_run(struct drive *d, const json_t *value,
 				       struct rk_error *err);
-RK_CHECKED enum rk_code passage_run(struct drive *d, const json_t *value,
-				    struct rk_error *err);
 
 #endif /* DRIVE_PASSAGE_H */

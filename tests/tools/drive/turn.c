@@ -27,7 +27,7 @@ turn_persist(struct drive *d, struct driven *n)
 		return false;
 	line = turn_event(d, n, "persisted");
 	json_field_set(line, "seq", json_field_from_u64(n->seq));
-	return drive_step_steal(d, n, line, true, NULL) == 0;
+	return drive_step_steal(d, n, line, true, nullptr) == 0;
 }
 
 bool
@@ -43,7 +43,7 @@ turn_apply(struct drive *d, struct driven *n)
 		return false;
 	line = turn_event(d, n, "applied");
 	json_field_set(line, "index", json_field_from_u64(n->apply_to - 1));
-	return drive_step_steal(d, n, line, true, NULL) == 0;
+	return drive_step_steal(d, n, line, true, nullptr) == 0;
 }
 
 bool
@@ -55,5 +55,5 @@ turn_tick(struct drive *d, struct driven *n)
 	    n->deadline_ms <= LIMIT_NUMBER)
 		json_field_set(line, "now",
 			       json_field_from_u64(n->deadline_ms));
-	return drive_step_steal(d, n, line, true, NULL) == 0;
+	return drive_step_steal(d, n, line, true, nullptr) == 0;
 }

@@ -20,11 +20,11 @@ assert_bytes(const struct bytes *b, const char *text)
 static void
 append_grows_as_needed(void **state)
 {
-	struct bytes b = {.data = NULL};
+	struct bytes b = {};
 	int i;
 
 	(void)state;
-	bytes_append(&b, NULL, 0);
+	bytes_append(&b, nullptr, 0);
 	assert_int_equal(b.len, 0);
 	for (i = 0; i < 1000; i++) {
 		bytes_append(&b, "ab", 2);
@@ -42,7 +42,7 @@ append_grows_as_needed(void **state)
 static void
 reserve_of_nothing_gives_a_pointer(void **state)
 {
-	struct bytes b = {.data = NULL};
+	struct bytes b = {};
 
 	(void)state;
 	assert_non_null(bytes_reserve(&b, 0));
@@ -52,7 +52,7 @@ reserve_of_nothing_gives_a_pointer(void **state)
 static void
 printf_appends_text_of_any_length(void **state)
 {
-	struct bytes b = {.data = NULL};
+	struct bytes b = {};
 
 	(void)state;
 	bytes_printf(&b, "%s=%d;", "a", 1);
@@ -67,7 +67,7 @@ printf_appends_text_of_any_length(void **state)
 static void
 numbers_are_written_in_decimal(void **state)
 {
-	struct bytes b = {.data = NULL};
+	struct bytes b = {};
 
 	(void)state;
 	bytes_append_u64(&b, 0);
@@ -102,8 +102,8 @@ decimal_digits_are_right_around_each_power_of_ten(void **state)
 static void
 take_leaves_the_giver_empty(void **state)
 {
-	struct bytes a = {.data = NULL};
-	struct bytes b = {.data = NULL};
+	struct bytes a = {};
+	struct bytes b = {};
 
 	(void)state;
 	bytes_append_text(&a, "text");
@@ -118,7 +118,7 @@ take_leaves_the_giver_empty(void **state)
 static void
 consume_drops_the_front(void **state)
 {
-	struct bytes b = {.data = NULL};
+	struct bytes b = {};
 
 	(void)state;
 	bytes_consume(&b, 0);
@@ -196,12 +196,12 @@ parse_refuses_everything_else(void **state)
 static void
 hex_has_two_digits_a_byte(void **state)
 {
-	struct bytes b = {.data = NULL};
+	struct bytes b = {};
 
 	(void)state;
 	bytes_append_hex(&b, "\x00\x7f\xff\x0a", 4);
 	assert_bytes(&b, "007fff0a");
-	bytes_append_hex(&b, NULL, 0);
+	bytes_append_hex(&b, nullptr, 0);
 	assert_int_equal(b.len, 8);
 	bytes_close(&b);
 }

@@ -91,7 +91,7 @@ one_bad_byte_is_found_at_any_place(void **state)
 			assert_true(bytes_is_utf8(text, at));
 		}
 	}
-	assert_true(bytes_is_utf8(NULL, 0));
+	assert_true(bytes_is_utf8(nullptr, 0));
 	assert_true(bytes_is_utf8("\0", 1));
 }
 
@@ -107,7 +107,7 @@ base64_of_known_data_is_as_published(void **state)
 		{"fooba", "Zm9vYmE="},
 		{"foobar", "Zm9vYmFy"},
 	};
-	struct bytes b = {.data = NULL};
+	struct bytes b = {};
 	size_t i;
 
 	(void)state;
@@ -134,7 +134,7 @@ base64_refuses_every_other_form(void **state)
 		"Zg==Zg==", "Zm8=Zm9v", "Zm9v\n",   "Zm\n9v",  "Zm9 ",
 		"Zm-_",     "Zm9v=",    "Zm9v====", "Zm9\xff", "Zm9vZ===",
 	};
-	struct bytes b = {.data = NULL};
+	struct bytes b = {};
 	size_t i;
 
 	(void)state;
@@ -154,8 +154,8 @@ static void
 base64_that_decodes_encodes_to_itself(void **state)
 {
 	static const char some[] = "ABCZabcz0189+/==-\n";
-	struct bytes data = {.data = NULL};
-	struct bytes text = {.data = NULL};
+	struct bytes data = {};
+	struct bytes text = {};
 	struct prng random;
 	char digits[12];
 	unsigned int taken = 0;
@@ -187,8 +187,8 @@ base64_that_decodes_encodes_to_itself(void **state)
 static void
 base64_gives_any_data_back(void **state)
 {
-	struct bytes back = {.data = NULL};
-	struct bytes text = {.data = NULL};
+	struct bytes back = {};
+	struct bytes text = {};
 	struct prng random;
 	uint8_t data[100];
 	size_t len;

@@ -13,7 +13,7 @@ names_round_trip(void **state)
 	for (c = CAUSE_OTHER; c <= CAUSE_OTHER_NAMES; c++)
 		assert_int_equal(cause_read(cause_name(c)), c);
 	assert_int_equal(cause_read("newer"), CAUSE_OTHER);
-	assert_int_equal(cause_read(NULL), CAUSE_OTHER);
+	assert_int_equal(cause_read(nullptr), CAUSE_OTHER);
 }
 
 int

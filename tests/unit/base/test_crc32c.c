@@ -30,7 +30,7 @@ known_data_has_the_published_checksums(void **state)
 	uint8_t i;
 
 	(void)state;
-	assert_int_equal(crc32c(0, NULL, 0), 0);
+	assert_int_equal(crc32c(0, nullptr, 0), 0);
 	assert_int_equal(crc32c(0, "123456789", 9), 0xe3069283);
 	memset(data, 0, sizeof data);
 	assert_int_equal(crc32c(0, data, sizeof data), 0x8a9136aa);

@@ -19,7 +19,7 @@ count_lines(struct damper *d, uint64_t from_ms, uint64_t to_ms,
 static void
 frequent_condition_gets_a_burst_and_then_two_lines_a_minute(void **state)
 {
-	struct damper d = {0};
+	struct damper d = {};
 
 	(void)state;
 	assert_int_equal(count_lines(&d, 1000, 30000, 100), DAMPER_BURST);
@@ -29,7 +29,7 @@ frequent_condition_gets_a_burst_and_then_two_lines_a_minute(void **state)
 static void
 rare_condition_does_not_save_its_burst_for_later(void **state)
 {
-	struct damper d = {0};
+	struct damper d = {};
 
 	(void)state;
 	assert_int_equal(count_lines(&d, 1000, 31000, 10000), 3);
@@ -39,7 +39,7 @@ rare_condition_does_not_save_its_burst_for_later(void **state)
 static void
 quiet_minute_allows_another_burst(void **state)
 {
-	struct damper d = {0};
+	struct damper d = {};
 
 	(void)state;
 	assert_int_equal(count_lines(&d, 1000, 2000, 10), DAMPER_BURST);
@@ -49,7 +49,7 @@ quiet_minute_allows_another_burst(void **state)
 static void
 repeated_text_gets_nothing_of_the_burst(void **state)
 {
-	struct damper d = {0};
+	struct damper d = {};
 
 	(void)state;
 	assert_true(damper_allows_text(&d, "refused", 1000));

@@ -17,7 +17,7 @@
 
 /* The calls of the process fail, so this is global. */
 static struct {
-	const char *call; /* NULL: none. */
+	const char *call; /* Null: none. */
 	int error;
 	int after; /* So many go well first. */
 	int times;
@@ -92,7 +92,7 @@ struct dirent *__wrap_readdir(DIR *dir);
 struct dirent *
 __wrap_readdir(DIR *dir)
 {
-	return breaks("readdir") ? NULL : __real_readdir(dir);
+	return breaks("readdir") ? nullptr : __real_readdir(dir);
 }
 
 int __real_fcntl(int fd, int what, ...);
@@ -150,7 +150,7 @@ interrupted_calls_are_made_again(void **state)
 {
 	struct place *p = *state;
 	struct rk_error *err = &p->f.err;
-	struct iovec part = {(void *)(uintptr_t) "text", 4};
+	struct iovec part = {(void *)(uintptr_t)"text", 4};
 	char text[4] = "";
 	size_t got;
 	bool done;
@@ -176,17 +176,18 @@ access_time_is_spared_where_that_is_permitted(void **state)
 	struct place *p = *state;
 	int fd;
 
-	assert_true(fcntl(p->fd, F_GETFL, NULL) & O_NOATIME);
+	assert_true(fcntl(p->fd, F_GETFL, nullptr) & O_NOATIME);
 	(void)file_set_direct(p->fd, true);
 	assert_true(file_set_direct(p->fd, false));
-	assert_int_equal(fcntl(p->fd, F_GETFL, NULL) & (O_NOATIME | O_DIRECT),
+	assert_int_equal(fcntl(p->fd, F_GETFL, nullptr) &
+				 (O_NOATIME | O_DIRECT),
 			 O_NOATIME);
 
 	assert_int_equal(unlink(p->path), 0);
 	break_next("O_NOATIME", EPERM);
 	assert_int_equal(file_open(p->path, FILE_CREATE_NEW, &fd, &p->f.err),
 			 RK_OK);
-	assert_false(fcntl(fd, F_GETFL, NULL) & O_NOATIME);
+	assert_false(fcntl(fd, F_GETFL, nullptr) & O_NOATIME);
 	file_close(fd);
 }
 
@@ -195,8 +196,8 @@ write_that_took_a_part_goes_on(void **state)
 {
 	struct place *p = *state;
 	struct rk_error *err = &p->f.err;
-	struct iovec parts[] = {{(void *)(uintptr_t) "te", 2},
-				{(void *)(uintptr_t) "xt", 2}};
+	struct iovec parts[] = {{(void *)(uintptr_t)"te", 2},
+				{(void *)(uintptr_t)"xt", 2}};
 	char text[4] = "";
 	size_t got;
 
@@ -264,7 +265,7 @@ static void
 file_that_is_too_large_is_not_read(void **state)
 {
 	struct place *p = *state;
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 
 	assert_int_equal(file_truncate(p->fd, 5, &p->f.err), RK_OK);
 	assert_int_equal(file_read_whole(p->path, 4, &out, &p->f.err),
@@ -281,7 +282,7 @@ page_that_cannot_be_read_is_zeros(void **state)
 	struct place *p = *state;
 	uint8_t want[10000], data[sizeof want + 1];
 	struct iovec part = {want, sizeof want};
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 	bool is_damaged;
 	size_t got;
 

@@ -201,7 +201,7 @@ slow_reader_is_no_narrow_link(void **state)
 				.queued = 100000,
 				.segment_bytes = SEGMENT,
 				.is_refused = true};
-	struct flow f = {0};
+	struct flow f = {};
 
 	(void)state;
 	for (; s.now_ms < RUN_MS; s.acked_ms = s.now_ms += 100) {
@@ -232,7 +232,7 @@ static void
 acknowledgement_of_no_new_bytes_is_no_progress(void **state)
 {
 	struct flow_sample s = {.now_ms = 50, .acked = 7, .acked_ms = 40};
-	struct flow f = {0};
+	struct flow f = {};
 
 	(void)state;
 	flow_note(&f, &s);
@@ -247,7 +247,7 @@ acknowledgement_of_no_new_bytes_is_no_progress(void **state)
 static void
 unix_socket_always_has_room(void **state)
 {
-	struct flow f = {0};
+	struct flow f = {};
 	int fds[2], i;
 	size_t room;
 

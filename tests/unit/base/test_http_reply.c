@@ -54,7 +54,7 @@ reply_may_come_byte_by_byte(void **state)
 		CHUNKED "2\r\nab\r\nA;x=y\r\n0123456789\r\n0\r\nA: b\r\n\r\n");
 	struct http_reply r = {.stage = HTTP_STATUS};
 	struct slice in = {all.data, 0}, piece;
-	struct bytes body = {.data = NULL};
+	struct bytes body = {};
 	size_t i;
 
 	(void)state;

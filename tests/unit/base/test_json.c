@@ -31,7 +31,7 @@ static void
 must_refuse(const char *text, size_t len)
 {
 	struct rk_error err = {.code = RK_OK};
-	json_t *root = NULL;
+	json_t *root = nullptr;
 
 	if (read_text(text, len, &root, &err) != RK_USAGE)
 		fail_msg("took %s", text);
@@ -130,7 +130,7 @@ read_refuses_what_is_not_strict(void **state)
 		must_refuse(bad[i], strlen(bad[i]));
 	must_refuse("{}\0", 3);
 	must_refuse("{\"a\0b\":1}", 9);
-	must_refuse(NULL, 0);
+	must_refuse(nullptr, 0);
 }
 
 static void
@@ -286,7 +286,7 @@ written_text_ends_before_a_byte_that_is_no_text(void **state)
 	static const char good[] = "plain for more than sixteen bytes, \"\t"
 				   "and as long after what is escaped";
 	static const char bad[] = {'\0', '\x80', '\xc3', '\xff'};
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 	char text[sizeof good];
 	struct rk_error err;
 	json_t *root, *value;
@@ -318,7 +318,7 @@ write_keeps_the_order_and_adds_no_space(void **state)
 {
 	const char *text =
 		"{\"z\":1,\"a\":[true,null,\"\xc3\xa9\\n\"],\"m\":{}}";
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 
 	(void)state;
 	bytes_append_text(&out, ">");

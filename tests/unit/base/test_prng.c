@@ -40,7 +40,7 @@ equal_seeds_give_equal_numbers(void **state)
 static void
 range_reaches_every_value_and_no_other(void **state)
 {
-	unsigned int seen[7] = {0};
+	unsigned int seen[7] = {};
 	struct prng p;
 	uint64_t n;
 	int i;

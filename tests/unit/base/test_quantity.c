@@ -117,15 +117,15 @@ what_to_keep_is_a_size_or_a_duration(void **state)
 	static const struct {
 		const char *text;
 		uint64_t bytes, ms;
-		const char *why; /* NULL: it is accepted. */
+		const char *why; /* Null: it is accepted. */
 	} rows[] = {
-		{"0", 0, 0, NULL},
-		{"10GiB", UINT64_C(10) << 30, 0, NULL},
-		{"10 g", UINT64_C(10) << 30, 0, NULL},
-		{"30d", 0, UINT64_C(30) * 86400000, NULL},
-		{"1h30m", 0, 5400000, NULL},
-		{"5 min", 0, 300000, NULL},
-		{"5MiB", 5 << 20, 0, NULL},
+		{"0", 0, 0, nullptr},
+		{"10GiB", UINT64_C(10) << 30, 0, nullptr},
+		{"10 g", UINT64_C(10) << 30, 0, nullptr},
+		{"30d", 0, UINT64_C(30) * 86400000, nullptr},
+		{"1h30m", 0, 5400000, nullptr},
+		{"5 min", 0, 300000, nullptr},
+		{"5MiB", 5 << 20, 0, nullptr},
 		/* A guess could forget too much. */
 		{"30", 0, 0, "no unit; use for example 10GiB or 30d"},
 		{"30m", 0, 0, "minutes or megabytes"},

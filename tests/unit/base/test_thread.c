@@ -15,7 +15,7 @@ measure(void *size_bytes)
 		pthread_attr_getstacksize(&attr, size_bytes);
 		pthread_attr_destroy(&attr);
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* The stack of a new thread, if the C library's default is `default_bytes`. */
@@ -33,7 +33,7 @@ stack_bytes(size_t default_bytes)
 	pthread_attr_destroy(&attr);
 	assert_int_equal(thread_start(&thread, measure, &size_bytes, &err),
 			 RK_OK);
-	pthread_join(thread, NULL);
+	pthread_join(thread, nullptr);
 	return size_bytes;
 }
 

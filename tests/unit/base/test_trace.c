@@ -79,7 +79,7 @@ line_above_the_level_is_dropped(void **state)
 	(void)state;
 	setup(&f);
 	trace_line(&f.trace, TRACE_DEBUG, "noise");
-	trace_line(NULL, TRACE_ERROR, "nowhere");
+	trace_line(nullptr, TRACE_ERROR, "nowhere");
 	assert_string_equal(read_text(&f), "");
 	f.trace.level = TRACE_DEBUG;
 	trace_line(&f.trace, TRACE_DEBUG, "noise");

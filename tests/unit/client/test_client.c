@@ -92,7 +92,8 @@ static void
 meet(struct member *m, const struct script *script, uint64_t timeout_ms)
 {
 	start(m, script);
-	m->client = open_client(fake_server_url(m->server), timeout_ms, NULL);
+	m->client =
+		open_client(fake_server_url(m->server), timeout_ms, nullptr);
 }
 
 static void
@@ -194,7 +195,7 @@ hint_for_an_unknown_outcome_names_no_header(void **state)
 
 	(void)state;
 	meet(&m, script, 60000);
-	assert_int_equal(append(&m, NULL), RK_UNKNOWN);
+	assert_int_equal(append(&m, nullptr), RK_UNKNOWN);
 	assert_string_equal(m.err.hint, "it may be committed");
 	part(&m);
 }
@@ -245,7 +246,7 @@ append_without_session_is_not_sent_again(void **state)
 
 	(void)state;
 	meet(&m, script, 2000);
-	assert_int_equal(append(&m, NULL), RK_UNKNOWN);
+	assert_int_equal(append(&m, nullptr), RK_UNKNOWN);
 	part(&m);
 	assert_int_equal(m.seen_count, 1);
 }
@@ -280,8 +281,8 @@ append_is_sent_once_when_a_kept_connection_is_cut(void **state)
 
 	(void)state;
 	meet(&m, script, 2000);
-	assert_int_equal(append(&m, NULL), RK_OK);
-	assert_int_equal(append(&m, NULL), RK_UNKNOWN);
+	assert_int_equal(append(&m, nullptr), RK_OK);
+	assert_int_equal(append(&m, nullptr), RK_UNKNOWN);
 	assert_non_null(strstr(m.err.text, "lost connection"));
 	part(&m);
 	assert_int_equal(m.seen_count, 2);
@@ -314,7 +315,7 @@ unreachable_when_nobody_listens(void **state)
 
 	(void)state;
 	fake_dead_url(url);
-	m.client = open_client(url, 2000, NULL);
+	m.client = open_client(url, 2000, nullptr);
 	assert_int_equal(append(&m, "s"), RK_UNREACHABLE);
 	snprintf(text, sizeof text, "cannot reach %s: connection refused",
 		 url + 7);
@@ -335,7 +336,7 @@ dead_endpoint_is_passed_over(void **state)
 	fake_dead_url(url);
 	snprintf(list, sizeof list, "%s,%s", url + 7,
 		 fake_server_url(m.server));
-	m.client = open_client(list, 1000, NULL);
+	m.client = open_client(list, 1000, nullptr);
 	assert_int_equal(append(&m, "s"), RK_OK);
 	part(&m);
 }
@@ -348,8 +349,8 @@ dead_endpoint_is_passed_over(void **state)
 static void
 no_leader_is_waited_out(void **state)
 {
-	struct script script[] = {{FAKE_REPLY, 503, "", NULL},
-				  {FAKE_REPLY, 503, "", NULL},
+	struct script script[] = {{FAKE_REPLY, 503, "", nullptr},
+				  {FAKE_REPLY, 503, "", nullptr},
 				  {FAKE_REPLY, 200, "", APPENDED(9)},
 				  {0}};
 	struct member m;
@@ -359,7 +360,7 @@ no_leader_is_waited_out(void **state)
 	snprintf(body, sizeof body, NO_LEADER, "", "", "");
 	script[0].body = script[1].body = body;
 	meet(&m, script, 5000);
-	assert_int_equal(append(&m, NULL), RK_OK);
+	assert_int_equal(append(&m, nullptr), RK_OK);
 	assert_int_equal(m.done.runs[0].first, 9);
 	part(&m);
 }
@@ -374,7 +375,7 @@ append_is_unknown_when_a_gateway_answers_503(void **state)
 
 	(void)state;
 	meet(&m, script, 1000);
-	assert_int_equal(append(&m, NULL), RK_UNKNOWN);
+	assert_int_equal(append(&m, nullptr), RK_UNKNOWN);
 	assert_int_equal(m.seen_count, 1);
 	assert_int_equal(append(&m, "s"), RK_UNKNOWN);
 	assert_true(m.seen_count > 2); /* A session makes it safe to repeat. */
@@ -384,7 +385,7 @@ append_is_unknown_when_a_gateway_answers_503(void **state)
 static void
 no_leader_at_the_deadline_proposed_nothing(void **state)
 {
-	struct script script[] = {{FAKE_REPLY, 503, "", NULL}, {0}};
+	struct script script[] = {{FAKE_REPLY, 503, "", nullptr}, {0}};
 	struct member m;
 	char body[512];
 
@@ -401,7 +402,7 @@ no_leader_at_the_deadline_proposed_nothing(void **state)
 static void
 leader_that_a_refusal_names_is_asked(void **state)
 {
-	struct script follows[] = {{FAKE_REPLY, 503, "", NULL}, {0}};
+	struct script follows[] = {{FAKE_REPLY, 503, "", nullptr}, {0}};
 	struct member leader;
 	struct member m;
 	char body[512];
@@ -438,12 +439,12 @@ removed_member_is_passed_over(void **state)
 	start(&b, taking);
 	snprintf(both, sizeof both, "%s,%s", fake_server_url(a.server),
 		 fake_server_url(b.server));
-	a.client = open_client(both, 5000, NULL);
+	a.client = open_client(both, 5000, nullptr);
 	assert_int_equal(append(&a, "s"), RK_OK);
 	rk_client_close(a.client);
 	assert_int_equal(a.seen_count, 1);
 	/* With nobody else to ask there is nothing to wait for. */
-	a.client = open_client(fake_server_url(a.server), 60000, NULL);
+	a.client = open_client(fake_server_url(a.server), 60000, nullptr);
 	assert_int_equal(append(&a, "s"), RK_DENIED);
 	assert_string_equal(a.err.text, "member 3 was removed");
 	rk_client_close(a.client);
@@ -474,7 +475,7 @@ pass_over_leader_that_is_down(int status, const char *type, const char *outcome,
 	snprintf(all, sizeof all, "%s,%s%s%s", fake_server_url(a.server),
 		 fake_server_url(b.server), is_given ? "," : "",
 		 is_given ? down : "");
-	a.client = open_client(all, 5000, NULL);
+	a.client = open_client(all, 5000, nullptr);
 	assert_int_equal(append(&a, "s"), RK_OK);
 	part(&a);
 	fake_server_stop(b.server);
@@ -601,7 +602,7 @@ reply_that_makes_no_sense_leaves_it_unknown(void **state)
 		"{\"term\":1,\"replayed\":false,\"runs\":[7,1]}",
 		"{\"term\":-1,\"replayed\":false,\"runs\":[[7,1]]}",
 	};
-	struct script script[] = {{FAKE_REPLY, 200, "", NULL}, {0}};
+	struct script script[] = {{FAKE_REPLY, 200, "", nullptr}, {0}};
 	struct member m;
 	size_t i;
 
@@ -623,7 +624,7 @@ endpoints_are_checked(void **state)
 	static const char *const accepted[] = {
 		"a:1, b:2 , 7401,",
 		"localhost,http://127.0.0.1:7401/,[::1]:7402", ""};
-	struct rk_client_options options = {0};
+	struct rk_client_options options = {};
 	struct rk_client *c;
 	struct rk_error err;
 	size_t i;
@@ -634,7 +635,7 @@ endpoints_are_checked(void **state)
 		assert_int_equal(rk_client_open(&options, &c, &err), RK_USAGE);
 	}
 	for (i = 0; i < LEN(accepted); i++)
-		rk_client_close(open_client(accepted[i], 1, NULL));
+		rk_client_close(open_client(accepted[i], 1, nullptr));
 }
 
 int

@@ -117,7 +117,7 @@ note_result(void *user, const struct rk_queue_result *r)
 	snprintf(index, sizeof index, "%u", (unsigned)r->index);
 	add_word(w->results,
 		 r->error.code ? rk_code_name(r->error.code) : index);
-	for (; w->burst != NULL && *w->burst != '\0'; w->burst++)
+	for (; w->burst != nullptr && *w->burst != '\0'; w->burst++)
 		submit(w, w->burst, 1);
 }
 
@@ -125,7 +125,7 @@ static void
 open_at(struct world *w, const char *url, uint64_t timeout_ms,
 	struct rk_queue_options options)
 {
-	const struct rk_client_options at = {url, timeout_ms, NULL};
+	const struct rk_client_options at = {url, timeout_ms, nullptr};
 	struct rk_client *c;
 	struct rk_error err;
 
@@ -152,7 +152,7 @@ end(struct world *w)
 	fake_server_stop(w->server);
 }
 
-static const int willing[] = {0};
+static const int willing[] = {};
 static const struct rk_queue_options noting = {.done = note_result};
 
 /* Append `a`, then `bcde` as a batch, then `f`. */
@@ -242,7 +242,7 @@ static void
 entries_behind_a_timeout_do_not_each_wait_again(void **state)
 {
 	struct rk_queue_entry entry = {.key = "k", .only_if = "0"};
-	struct world w = {.server = NULL};
+	struct world w = {};
 	struct rk_queue_result r;
 	struct rk_error err;
 	char url[64];
@@ -250,7 +250,7 @@ entries_behind_a_timeout_do_not_each_wait_again(void **state)
 
 	(void)state;
 	fake_dead_url(url);
-	open_at(&w, url, 300, (struct rk_queue_options){0});
+	open_at(&w, url, 300, (struct rk_queue_options){});
 	for (i = 0; i < 200; i++)
 		assert_int_equal(rk_queue_submit(w.queue, &entry, &err), RK_OK);
 	assert_int_equal(flush(&w), RK_UNREACHABLE);
@@ -284,15 +284,16 @@ results_count_against_the_limits_until_taken(void **state)
 	assert_int_equal(submit(&w, "ab", 2), RK_OK);
 	assert_int_equal(flush(&w), RK_OK);
 	assert_int_equal(submit(&w, "c", 1), RK_REJECTED);
-	assert_int_equal(rk_queue_append(w.queue, &entry, NULL, NULL, &err),
-			 RK_OK);
+	assert_int_equal(
+		rk_queue_append(w.queue, &entry, nullptr, nullptr, &err),
+		RK_OK);
 	assert_true(is_readable(&w));
 	assert_true(rk_queue_take(w.queue, &r));
 	assert_false(is_readable(&w));
 	assert_false(rk_queue_take(w.queue, &r));
-	assert_int_equal(submit(&w, NULL, 0), RK_OK);
-	assert_int_equal(submit(&w, NULL, 0), RK_OK);
-	assert_int_equal(submit(&w, NULL, 0), RK_REJECTED);
+	assert_int_equal(submit(&w, nullptr, 0), RK_OK);
+	assert_int_equal(submit(&w, nullptr, 0), RK_OK);
+	assert_int_equal(submit(&w, nullptr, 0), RK_REJECTED);
 	end(&w);
 }
 
@@ -315,9 +316,9 @@ invalid_entries_are_refused_at_once(void **state)
 	for (i = 0; i < LEN(wrong); i++) {
 		assert_int_equal(rk_queue_submit(w.queue, &wrong[i], &err),
 				 RK_USAGE);
-		assert_int_equal(
-			rk_queue_append(w.queue, &wrong[i], NULL, NULL, &err),
-			RK_USAGE);
+		assert_int_equal(rk_queue_append(w.queue, &wrong[i], nullptr,
+						 nullptr, &err),
+				 RK_USAGE);
 	}
 	end(&w);
 	assert_string_equal(w.seen, "");
@@ -326,15 +327,16 @@ invalid_entries_are_refused_at_once(void **state)
 static void
 wait_and_close(void *user, const struct rk_queue_result *r)
 {
-	const struct rk_queue_entry entry = {.len = 0};
+	const struct rk_queue_entry entry = {};
 	struct world *w = user;
 	struct rk_error err;
 
 	note_result(w, r);
 	w->in_callback[0] = flush(w);
-	w->in_callback[1] = rk_queue_append(w->queue, &entry, NULL, NULL, &err);
+	w->in_callback[1] =
+		rk_queue_append(w->queue, &entry, nullptr, nullptr, &err);
 	rk_queue_close(w->queue);
-	w->queue = NULL;
+	w->queue = nullptr;
 	sem_post(&w->closed);
 }
 
@@ -363,7 +365,7 @@ child_cannot_use_or_disturb_the_queue(void **state)
 	pid_t child;
 
 	(void)state;
-	begin(&w, willing, (struct rk_queue_options){0});
+	begin(&w, willing, (struct rk_queue_options){});
 	assert_int_equal(submit(&w, "a", 1), RK_OK);
 	assert_int_equal(flush(&w), RK_OK);
 	child = fork();

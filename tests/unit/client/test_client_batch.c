@@ -40,7 +40,7 @@ refuse_x(void *user, const struct fake_request *r, struct bytes *out)
 	unsigned count =
 		strcmp(r->path, "/v1/log") == 0 ? 1 : lines_of(r->body);
 
-	if (memchr(r->body.data, 'X', r->body.len) != NULL) {
+	if (memchr(r->body.data, 'X', r->body.len) != nullptr) {
 		fake_reply(out, 413, "", "");
 		return FAKE_REPLY;
 	}
@@ -123,7 +123,7 @@ is_cut_up_while_others_wait(void **state)
 	static const unsigned expected[] = {250, 250, 100, 100, 300};
 	struct rk_data entries[500];
 	struct rk_batch batch = {.entries = entries};
-	struct counts counts = {0};
+	struct counts counts = {};
 	struct fake_server *server = fake_server_start(crowd, &counts);
 	struct rk_client *c = open_client(server);
 	struct rk_appended done;

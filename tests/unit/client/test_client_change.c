@@ -25,7 +25,7 @@ struct gateway {
 	struct rk_client *client;
 	int status; /* Of its own replies; 0: it cuts the connection. */
 	const char *problem; /* If set, the member's reply with `status`. */
-	/* The member's replies to a dry run before and after the change. NULL:
+	/* The member's replies to a dry run before and after the change. Null:
 	 * the gateway answers these, too. */
 	const char *plan, *later;
 	const char *second; /* If set, the member's reply to a second change. */
@@ -36,19 +36,19 @@ static enum fake_action
 serve(void *user, const struct fake_request *r, struct bytes *out)
 {
 	struct gateway *g = user;
-	const bool is_dry_run = strstr(r->path, "dry_run=1") != NULL;
+	const bool is_dry_run = strstr(r->path, "dry_run=1") != nullptr;
 
 	g->changes += !is_dry_run && strcmp(r->method, "GET") != 0;
-	if (is_dry_run && g->plan != NULL)
+	if (is_dry_run && g->plan != nullptr)
 		fake_reply(out, 200, "Raft-Leader: 1\r\n",
 			   g->changes == 0 ? g->plan : g->later);
-	else if (g->second != NULL && strcmp(r->method, "GET") == 0)
+	else if (g->second != nullptr && strcmp(r->method, "GET") == 0)
 		fake_reply(out, 200, "", "");
-	else if (g->second != NULL && g->changes == 2)
+	else if (g->second != nullptr && g->changes == 2)
 		fake_reply(out, 200, "", g->second);
 	else if (g->status == 0)
 		return FAKE_CUT;
-	else if (g->problem != NULL)
+	else if (g->problem != nullptr)
 		fake_reply(out, g->status, "", g->problem);
 	else
 		fake_reply(out, g->status, "Raft-Node:\r\n",
@@ -142,7 +142,7 @@ unchanged_members_prove_nothing(void **state)
 
 		start(&g, 0);
 		assert_int_equal(rk_client_member_promote(g.client, 4, false,
-							  NULL, &err),
+							  nullptr, &err),
 				 RK_UNKNOWN);
 		stop(&g);
 	}
@@ -212,7 +212,7 @@ nothing_was_done_by_a_question(void **state)
 {
 	struct rk_member_change change;
 	struct rk_error err;
-	struct gateway g = {.plan = NULL};
+	struct gateway g = {};
 
 	(void)state;
 	start(&g, 503);
@@ -229,7 +229,7 @@ static void
 first_endpoint_is_not_called_a_follower(void **state)
 {
 	struct rk_error err;
-	struct gateway g = {.plan = NULL};
+	struct gateway g = {};
 	bool leads;
 
 	(void)state;

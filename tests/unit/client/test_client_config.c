@@ -31,7 +31,7 @@ list_endpoints(struct bytes *out)
 	const char *url;
 	size_t i;
 
-	if (rk_client_config_read(NULL, NULL, NULL, &config, &err)) {
+	if (rk_client_config_read(nullptr, nullptr, nullptr, &config, &err)) {
 		bytes_append_text(out, "refused");
 		return;
 	}
@@ -62,7 +62,7 @@ each_file_names_its_endpoints_or_is_refused(void **state)
 		assert_int_equal(write(fd, row->file, row->len), row->len);
 		snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
 		setenv("RAFT_CONFIG", path, 1);
-		found = (struct bytes){.data = NULL};
+		found = (struct bytes){};
 		list_endpoints(&found);
 		bytes_append_char(&found, '\0');
 		if (strcmp((const char *)found.data, row->endpoints) != 0)

@@ -34,7 +34,7 @@ play(void *user, const struct fake_request *r, struct bytes *out)
 	return FAKE_REPLY;
 }
 
-/* Append by way of two endpoints; NULL: nobody listens at the second. */
+/* Append by way of two endpoints; null: nobody listens at the second. */
 static enum rk_code
 append(const struct answer *first, const struct answer *second,
        uint64_t timeout_ms, struct rk_error *err)
@@ -43,7 +43,7 @@ append(const struct answer *first, const struct answer *second,
 		fake_server_start(play, (void *)(uintptr_t)first);
 	struct fake_server *b =
 		second ? fake_server_start(play, (void *)(uintptr_t)second)
-		       : NULL;
+		       : nullptr;
 	const struct rk_data entry = {"x", 1};
 	const struct rk_batch batch = {
 		.entries = &entry, .count = 1, .session = "s", .first_seq = 1};
@@ -93,7 +93,7 @@ denied_while_others_are_down_is_no_end(void **state)
 	struct rk_error err;
 
 	(void)state;
-	assert_int_equal(append(&removed, NULL, 1000, &err), RK_NO_LEADER);
+	assert_int_equal(append(&removed, nullptr, 1000, &err), RK_NO_LEADER);
 	assert_non_null(strstr(err.text, "member 3 was removed"));
 	assert_non_null(strstr(err.text, "127.0.0.1:1: "));
 }

@@ -47,7 +47,7 @@ serve(void *user, const struct fake_request *r, struct bytes *out)
 	snprintf(m->path, sizeof m->path, "%s", r->path);
 	snprintf(m->body, sizeof m->body, "%.*s", (int)r->body.len,
 		 (const char *)r->body.data);
-	if (strstr(r->path, "dry_run=1") != NULL)
+	if (strstr(r->path, "dry_run=1") != nullptr)
 		memcpy(m->planned, m->body, sizeof m->planned);
 	a = &m->replies[m->asked];
 	if (m->asked + 1 < LEN(m->replies) && a[1].body)
@@ -138,7 +138,7 @@ nothing_is_forgotten_if_the_groups_cannot_be_read(void **state)
 	start(&m);
 	assert_int_equal(rk_client_forget(m.client,
 					  &(struct rk_forget){.before = 9},
-					  NULL, &err),
+					  nullptr, &err),
 			 RK_NO_LEADER);
 	assert_string_equal(m.path, "/v1/forget?dry_run=1");
 	stop(&m);

@@ -46,7 +46,7 @@ put_entry(struct bytes *out)
 				   .type = RK_ENTRY_DATA,
 				   .data = "x",
 				   .len = 1};
-	struct bytes line = {.data = NULL};
+	struct bytes line = {};
 
 	line_encode(&line, &e);
 	bytes_append_char(&line, '\0');
@@ -87,7 +87,7 @@ serve(void *user, const struct fake_request *r, struct bytes *out)
 	if (m->is_full && is_append)
 		fake_reply(out, 507, "",
 			   "{\"type\":\"/v1/problems/disk-full\"}");
-	else if (strstr(r->path, "follow=1") != NULL)
+	else if (strstr(r->path, "follow=1") != nullptr)
 		put_entry(out);
 	else
 		fake_reply(out, 200, "",
@@ -131,7 +131,7 @@ static void
 stop(struct pair *p)
 {
 	rk_client_close(p->client);
-	if (p->first.server != NULL)
+	if (p->first.server != nullptr)
 		fake_server_stop(p->first.server);
 	fake_server_stop(p->second.server);
 }
@@ -234,7 +234,7 @@ append_without_session_is_not_sent_to_another(void **state)
 	(void)state;
 	start(&p, 10000);
 	p.first.hangs_from_append = true;
-	assert_int_equal(append(&p, NULL), RK_UNKNOWN);
+	assert_int_equal(append(&p, nullptr), RK_UNKNOWN);
 	assert_int_equal(p.first.appends, 1);
 	assert_int_equal(p.second.appends, 0);
 	stop(&p);
@@ -248,7 +248,7 @@ append_without_session_avoids_a_member_that_hangs_from_the_start(void **state)
 	(void)state;
 	start(&p, 10000);
 	p.first.hangs = true;
-	assert_int_equal(append(&p, NULL), RK_OK);
+	assert_int_equal(append(&p, nullptr), RK_OK);
 	assert_int_equal(p.first.appends, 0);
 	assert_int_equal(p.second.appends, 1);
 	stop(&p);
@@ -262,7 +262,7 @@ append_without_session_needs_no_right_to_read(void **state)
 	(void)state;
 	start(&p, 10000);
 	p.first.denies_reads = p.second.denies_reads = true;
-	assert_int_equal(append(&p, NULL), RK_OK);
+	assert_int_equal(append(&p, nullptr), RK_OK);
 	assert_int_equal(p.first.appends + p.second.appends, 1);
 	stop(&p);
 }
@@ -276,7 +276,7 @@ append_without_session_stays_with_a_member_that_denies_only_reads(void **state)
 	start(&p, 10000);
 	p.first.denies_reads = true;
 	p.second.hangs = true;
-	assert_int_equal(append(&p, NULL), RK_OK);
+	assert_int_equal(append(&p, nullptr), RK_OK);
 	assert_int_equal(p.first.appends, 1);
 	assert_int_equal(p.second.appends, 0);
 	stop(&p);
@@ -309,7 +309,7 @@ append_without_session_goes_elsewhere_if_none_of_it_was_sent(void **state)
 		memset(&p, 0, sizeof p);
 		p.second.server = fake_server_start(serve, &p.second);
 		meet(&p, url, 10000);
-		assert_int_equal(append(&p, NULL), RK_OK);
+		assert_int_equal(append(&p, nullptr), RK_OK);
 		is_over = was_soon(&p, &tries);
 		stop(&p);
 	} while (!is_over);
@@ -395,8 +395,8 @@ renewal_that_moves_keeps_its_deadline(void **state)
 
 	(void)state;
 	start_idle(&p, 30000);
-	assert_int_not_equal(rk_client_key_renew(p.client, "k", 1, NULL, &err),
-			     RK_OK);
+	assert_int_not_equal(
+		rk_client_key_renew(p.client, "k", 1, nullptr, &err), RK_OK);
 	assert_true(clock_now_ms() < p.began_ms + 30000);
 	stop(&p);
 }
@@ -410,7 +410,7 @@ renewal_that_moves_for_long_goes_to_a_member_that_answers(void **state)
 	(void)state;
 	start(&p, 20000);
 	p.first.progress_ms = 30000;
-	assert_int_equal(rk_client_key_renew(p.client, "k", 1, NULL, &err),
+	assert_int_equal(rk_client_key_renew(p.client, "k", 1, nullptr, &err),
 			 RK_OK);
 	assert_int_equal(p.second.appends, 1);
 	stop(&p);
@@ -426,7 +426,7 @@ renewal_does_not_wait_for_a_status_that_trickles(void **state)
 	start(&p, 60000);
 	rk_client_use_idle_timeout(p.client);
 	p.first.status_ms = p.second.status_ms = 30000;
-	assert_int_equal(rk_client_key_renew(p.client, "k", 1, NULL, &err),
+	assert_int_equal(rk_client_key_renew(p.client, "k", 1, nullptr, &err),
 			 RK_OK);
 	assert_true(clock_now_ms() < p.began_ms + 30000);
 	stop(&p);

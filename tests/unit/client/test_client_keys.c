@@ -119,7 +119,7 @@ append_says_key_lease_and_conditions(void **state)
 static void
 only_what_needs_keys_asks_for_them(void **state)
 {
-	const struct rk_keyed nothing = {.key = NULL};
+	const struct rk_keyed nothing = {};
 	const struct rk_keyed separated = {.separator = "="};
 	const struct rk_keyed fenced = {.only_if = "lock=3"};
 	struct member m;
@@ -219,13 +219,11 @@ condition_refused_after_a_cut_leaves_the_outcome_unknown(void **state)
 }
 
 #define VALUE                                                                  \
-	{                                                                      \
-		200,                                                           \
-			"ETag: \"9\"\r\nRaft-Index: 9\r\n"                     \
-			"Raft-Time-Ms: 1795417933794\r\nRaft-Ttl-Ms: "         \
-			"3000\r\n",                                            \
-			"abc"                                                  \
-	}
+	{200,                                                                  \
+	 "ETag: \"9\"\r\nRaft-Index: 9\r\n"                                    \
+	 "Raft-Time-Ms: 1795417933794\r\nRaft-Ttl-Ms: "                        \
+	 "3000\r\n",                                                           \
+	 "abc"}
 
 static void
 get_gives_the_newest_entry(void **state)
@@ -335,8 +333,8 @@ fetch_refuses_to_count_from_the_end(void **state)
 
 	(void)state;
 	meet(&m, none);
-	assert_int_equal(rk_client_fetch(m.client, &what, NULL, 1, 0, NULL,
-					 NULL, &next, &m.err),
+	assert_int_equal(rk_client_fetch(m.client, &what, nullptr, 1, 0,
+					 nullptr, nullptr, &next, &m.err),
 			 RK_USAGE);
 	part(&m);
 	assert_int_equal(m.count, 0);
@@ -357,8 +355,8 @@ fetch_continues_a_search_that_is_not_finished(void **state)
 
 	(void)state;
 	meet(&m, searching);
-	assert_int_equal(rk_client_fetch(m.client, &what, NULL, 1, 0, NULL,
-					 NULL, &next, &m.err),
+	assert_int_equal(rk_client_fetch(m.client, &what, nullptr, 1, 0,
+					 nullptr, nullptr, &next, &m.err),
 			 RK_OK);
 	part(&m);
 	assert_int_equal(next, 91);
@@ -367,8 +365,8 @@ fetch_continues_a_search_that_is_not_finished(void **state)
 	assert_non_null(strstr(m.seen[2], "&from=70&"));
 	/* This must not look like the end of the log. */
 	meet(&m, stripped);
-	assert_int_equal(rk_client_fetch(m.client, &what, NULL, 1, 0, NULL,
-					 NULL, &next, &m.err),
+	assert_int_equal(rk_client_fetch(m.client, &what, nullptr, 1, 0,
+					 nullptr, nullptr, &next, &m.err),
 			 RK_FAILED);
 	part(&m);
 	assert_int_equal(next, 3);

@@ -102,9 +102,9 @@ read_keys(struct member *m, const struct rk_read *what,
 	return rk_client_read_keys(m->client, what, keys, note, m, &m->err);
 }
 
-static const struct rk_read data = {.from = 0};
+static const struct rk_read data = {};
 static const struct rk_read every = {.types = 31, .repeats = true};
-static const struct rk_key_read any = {.key = NULL};
+static const struct rk_key_read any = {};
 
 static void
 entries_come_with_their_keys(void **state)

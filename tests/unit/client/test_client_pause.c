@@ -46,7 +46,7 @@ count_slowly(void *user, struct slice piece)
 static void
 reply_is_whole_though_the_receiver_pauses(void **state)
 {
-	struct fake_server *server = fake_server_start(serve, NULL);
+	struct fake_server *server = fake_server_start(serve, nullptr);
 	const struct rk_client_options options = {
 		.endpoints = fake_server_url(server)};
 	size_t got = 0;
@@ -58,8 +58,8 @@ reply_is_whole_though_the_receiver_pauses(void **state)
 
 	(void)state;
 	assert_int_equal(rk_client_open(&options, &client, &err), RK_OK);
-	assert_int_equal(client_call(client_of(client), &request, NULL, &err),
-			 RK_OK);
+	assert_int_equal(
+		client_call(client_of(client), &request, nullptr, &err), RK_OK);
 	assert_int_equal(got, BODY_BYTES);
 	rk_client_close(client);
 	fake_server_stop(server);

@@ -44,7 +44,7 @@ static void
 start(struct world *w)
 {
 	char endpoints[128];
-	const struct rk_client_options options = {endpoints, 60000, NULL};
+	const struct rk_client_options options = {endpoints, 60000, nullptr};
 	struct rk_error err;
 
 	w->first.fake = fake_server_start(serve, &w->first);
@@ -76,7 +76,7 @@ static void
 assert_reads_both(struct server first, const char *rest, bool latest)
 {
 	const struct rk_key_read keys = {.latest = latest};
-	struct world w = {first, {200, MARKED, rest, NULL}, NULL};
+	struct world w = {first, {200, MARKED, rest, nullptr}, nullptr};
 	const struct rk_read what = {.from = 1};
 	struct rk_error err;
 	unsigned count = 0;
@@ -95,7 +95,7 @@ assert_reads_both(struct server first, const char *rest, bool latest)
 static void
 partial_line_is_a_cut(void **state)
 {
-	const struct server cut = {200, "", LINE(1) "{\"index\":2", NULL};
+	const struct server cut = {200, "", LINE(1) "{\"index\":2", nullptr};
 
 	(void)state;
 	assert_reads_both(cut, LINE(2) END, false);
@@ -105,8 +105,8 @@ partial_line_is_a_cut(void **state)
 static void
 missing_last_line_is_a_cut(void **state)
 {
-	const struct server cut = {200, MARKED, LINE(1), NULL};
-	const struct server empty = {200, MARKED, "", NULL};
+	const struct server cut = {200, MARKED, LINE(1), nullptr};
+	const struct server empty = {200, MARKED, "", nullptr};
 
 	(void)state;
 	assert_reads_both(cut, LINE(2) END, false);
@@ -123,7 +123,7 @@ serve_unmarked(void *user, const struct fake_request *r, struct bytes *out)
 	const char *const **bodies = user;
 
 	(void)r;
-	if (**bodies == NULL)
+	if (**bodies == nullptr)
 		fake_reply(out, 410, "", "");
 	else
 		bytes_printf(out,
@@ -139,7 +139,7 @@ read_unmarked(const char *const *bodies)
 {
 	struct fake_server *fake = fake_server_start(serve_unmarked, &bodies);
 	const struct rk_client_options options = {fake_server_url(fake), 60000,
-						  NULL};
+						  nullptr};
 	const struct rk_read what = {.from = 1};
 	struct rk_client *client;
 	struct rk_error err;
@@ -153,7 +153,7 @@ read_unmarked(const char *const *bodies)
 	return rc ? -1 : (int)count;
 }
 
-#define BODIES(...) ((const char *const[]){__VA_ARGS__, NULL})
+#define BODIES(...) ((const char *const[]){__VA_ARGS__, nullptr})
 
 static void
 unmarked_reply_that_ends_early_is_continued(void **state)
@@ -174,7 +174,7 @@ read_goes_past_a_stranger(void **state)
 	(void)state;
 	for (i = 0; i < LEN(statuses); i++)
 		assert_reads_both(
-			(struct server){statuses[i], STRANGER, "{}", NULL},
+			(struct server){statuses[i], STRANGER, "{}", nullptr},
 			BOTH, false);
 }
 
@@ -182,8 +182,9 @@ read_goes_past_a_stranger(void **state)
 static enum rk_code
 delete_after_stranger(int status)
 {
-	struct world w = {
-		{status, STRANGER, "", NULL}, {409, "", "", NULL}, NULL};
+	struct world w = {{status, STRANGER, "", nullptr},
+			  {409, "", "", nullptr},
+			  nullptr};
 	const struct rk_keyed keyed = {.key = "k"};
 	struct rk_error err;
 	enum rk_code rc;
@@ -208,15 +209,15 @@ write_to_a_stranger_is_unknown_or_goes_on(void **state)
 static void
 hint_that_is_out_of_reach_starves_no_endpoint(void **state)
 {
-	struct bytes problem = {.data = NULL};
+	struct bytes problem = {};
 	char dead[64];
 
 	(void)state;
 	fake_dead_url(dead);
-	problem_encode(&problem, PROBLEM_NO_LEADER, "ask there", dead, NULL);
+	problem_encode(&problem, PROBLEM_NO_LEADER, "ask there", dead, nullptr);
 	bytes_append_char(&problem, '\0');
 	assert_reads_both(
-		(struct server){503, "", (const char *)problem.data, NULL},
+		(struct server){503, "", (const char *)problem.data, nullptr},
 		BOTH, false);
 	bytes_close(&problem);
 }

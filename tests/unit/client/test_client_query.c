@@ -168,7 +168,7 @@ take_one_entry(void *user, const struct fake_request *r, struct bytes *out)
 static void
 batch_that_is_accepted_in_halves_is_no_error(void **state)
 {
-	struct fake_server *s = fake_server_start(take_one_entry, NULL);
+	struct fake_server *s = fake_server_start(take_one_entry, nullptr);
 	struct rk_client *c = client_at(fake_server_url(s), 60000);
 	const struct rk_data entries[] = {{"a", 1}, {"b", 1}};
 	const struct rk_batch batch = {

@@ -33,7 +33,7 @@ query(const char *path, const char *name)
 {
 	const char *at = strstr(path, name);
 
-	return at != NULL ? strtoull(at + strlen(name), NULL, 10) : 0;
+	return at != nullptr ? strtoull(at + strlen(name), nullptr, 10) : 0;
 }
 
 static void
@@ -47,7 +47,7 @@ put_lines(rk_index from, rk_index to, struct bytes *out)
 		e.type = e.index % 5 == 0 ? RK_ENTRY_NOOP : RK_ENTRY_DATA;
 		e.data = data;
 		e.len = e.type == RK_ENTRY_NOOP ? 0 : strlen(data);
-		e.session = e.type == RK_ENTRY_NOOP ? NULL : "s";
+		e.session = e.type == RK_ENTRY_NOOP ? nullptr : "s";
 		e.seq = e.type == RK_ENTRY_NOOP ? 0 : e.index;
 		e.repeat = e.index % 7 == 0 && e.type == RK_ENTRY_DATA
 				   ? e.index - 1
@@ -71,7 +71,7 @@ static enum fake_action
 serve(void *user, const struct fake_request *r, struct bytes *out)
 {
 	struct member *m = user;
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	rk_index from = query(r->path, "from=");
 	rk_index to = query(r->path, "to=");
 	bool breaks;
@@ -82,7 +82,7 @@ serve(void *user, const struct fake_request *r, struct bytes *out)
 	if (m->ends_after > 0 && m->reads > m->ends_after)
 		return FAKE_CUT;
 	snprintf(m->path, sizeof m->path, "%s", r->path);
-	if (m->garbage != NULL) {
+	if (m->garbage != nullptr) {
 		fake_reply(out, 200, m->is_stranger ? "Raft-Node:\r\n" : "",
 			   m->garbage);
 		return FAKE_REPLY;
@@ -93,7 +93,7 @@ serve(void *user, const struct fake_request *r, struct bytes *out)
 	}
 	from = from > 0 ? from : m->first;
 	to = to == 0 || to > m->last ? m->last : to;
-	if (strstr(r->path, "limit=0") == NULL)
+	if (strstr(r->path, "limit=0") == nullptr)
 		put_lines(from, to, &lines);
 	bytes_printf(out,
 		     "HTTP/1.1 200 OK\r\nContent-Length: %zu\r\n"
@@ -167,8 +167,8 @@ read_log(struct rk_client *c, const struct rk_read *what, struct seen *s,
 static void
 data_comes_without_noops_and_repeats(void **state)
 {
-	struct seen seen = {.stop_after = 0};
-	struct rk_read what = {.from = 0};
+	struct seen seen = {};
+	struct rk_read what = {};
 	struct rk_error err;
 	struct member m;
 	struct rk_client *c = start(&m, 1, 15);
@@ -192,7 +192,7 @@ data_comes_without_noops_and_repeats(void **state)
 static void
 read_goes_on_at_the_next_index_when_cut(void **state)
 {
-	struct seen seen = {.stop_after = 0};
+	struct seen seen = {};
 	const struct rk_read what = {.types = 3, .repeats = true};
 	struct rk_error err;
 	struct member m;
@@ -212,7 +212,7 @@ read_goes_on_at_the_next_index_when_cut(void **state)
 static void
 read_that_ends_early_says_how_far_it_came(void **state)
 {
-	struct seen seen = {.stop_after = 0};
+	struct seen seen = {};
 	const struct rk_read what = {.types = 3, .repeats = true};
 	struct rk_error err;
 	struct member m;
@@ -233,7 +233,7 @@ read_that_ends_early_says_how_far_it_came(void **state)
 static void
 range_is_asked_for_as_it_is(void **state)
 {
-	struct seen seen = {.stop_after = 0};
+	struct seen seen = {};
 	struct rk_read what = {.from = 7, .to = 20, .level = RK_LEADER};
 	struct rk_error err;
 	struct member m;
@@ -258,7 +258,7 @@ range_is_asked_for_as_it_is(void **state)
 static void
 last_counts_what_is_selected(void **state)
 {
-	struct seen seen = {.stop_after = 0};
+	struct seen seen = {};
 	struct rk_read what = {.last = 3};
 	struct rk_error err;
 	struct member m;
@@ -299,7 +299,7 @@ last_counts_what_is_selected(void **state)
 static void
 follower_ends_where_it_is_told(void **state)
 {
-	struct seen seen = {.stop_after = 0};
+	struct seen seen = {};
 	const struct rk_read what = {.to = 5, .follow = true};
 	struct rk_error err;
 	struct member m;
@@ -315,7 +315,7 @@ follower_ends_where_it_is_told(void **state)
 static void
 follower_reconnects_after_a_silence_longer_than_its_timeout(void **state)
 {
-	struct seen seen = {.stop_after = 0};
+	struct seen seen = {};
 	const struct rk_read what = {.from = 1, .to = 4, .follow = true};
 	struct rk_error err;
 	struct member m;
@@ -347,7 +347,7 @@ caller_may_stop(void **state)
 static void
 compacted_start_is_absent(void **state)
 {
-	struct seen seen = {.stop_after = 0};
+	struct seen seen = {};
 	struct rk_read what = {.from = 5};
 	struct rk_error err;
 	struct member m;
@@ -364,7 +364,7 @@ compacted_start_is_absent(void **state)
 static void
 what_is_no_entry_is_an_error(void **state)
 {
-	struct seen seen = {.stop_after = 0};
+	struct seen seen = {};
 	const struct rk_read what = {.from = 1};
 	struct rk_error err;
 	struct member m;
@@ -386,7 +386,7 @@ page_of_somebody_else_is_no_log(void **state)
 {
 	static const char *const pages[] = {"", "\n", "<html>log in</html>",
 					    "<html>\nlog in\n</html>\n"};
-	struct seen seen = {.stop_after = 0};
+	struct seen seen = {};
 	struct rk_read what = {.from = 1};
 	struct rk_error err;
 	struct member m;

@@ -111,7 +111,7 @@ answer_that_makes_no_sense_is_refused(void **state)
 		a.body = bodies[i];
 		assert_int_equal(ask(&a, false, &r, &err), RK_FAILED);
 	}
-	rk_recent_free(NULL);
+	rk_recent_free(nullptr);
 }
 
 int

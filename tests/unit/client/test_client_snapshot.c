@@ -54,7 +54,7 @@ make_snapshot(rk_index last, rk_index kept, char fill, struct bytes *out)
 				    .begin = {.index = 5, .offset = 100},
 				    .bytes = PAYLOAD_BYTES};
 	char payload[PAYLOAD_BYTES];
-	struct bytes head = {0};
+	struct bytes head = {};
 
 	memset(payload, fill, sizeof payload);
 	h.crc32c = crc32c(0, payload, sizeof payload);
@@ -72,7 +72,7 @@ serve_piece(struct member *m, const struct fake_request *r, struct bytes *out)
 {
 	bool is_resumed, is_old, is_trimmed;
 	char range[64], path[64];
-	struct bytes all = {0};
+	struct bytes all = {};
 	size_t from = 0, len;
 
 	m->fetches++;
@@ -85,7 +85,7 @@ serve_piece(struct member *m, const struct fake_request *r, struct bytes *out)
 	assert_string_equal(r->path,
 			    is_resumed ? path : "/v1/snapshots/latest?state=1");
 	if (is_resumed && !m->has_no_ranges)
-		from = strtoul(range + strlen("bytes="), NULL, 10);
+		from = strtoul(range + strlen("bytes="), nullptr, 10);
 	make_snapshot(m->taken - is_old, is_trimmed ? 4 : 5,
 		      is_resumed && m->changes ? 'y' : 'x', &all);
 	all.data[m->flipped] ^= m->flipped != 0;
@@ -131,7 +131,7 @@ serve(void *user, const struct fake_request *r, struct bytes *out)
 		fake_reply(out, 200, headers, body);
 	} else if (strcmp(r->method, "POST") == 0) {
 		m->takings++;
-		if (m->takes != NULL) {
+		if (m->takes != nullptr) {
 			fake_reply(out, m->takes_status, "", m->takes);
 			return FAKE_REPLY;
 		}
@@ -160,7 +160,7 @@ static struct rk_client *
 start(struct member *members, size_t count, uint64_t timeout_ms)
 {
 	struct rk_client_options options = {.timeout_ms = timeout_ms};
-	struct bytes list = {.data = NULL};
+	struct bytes list = {};
 	struct rk_client *c;
 	struct rk_error err;
 	size_t i;
@@ -197,11 +197,12 @@ collect(void *user, const void *data, size_t len)
 static void
 expect_saved(struct rk_client *c)
 {
-	struct bytes got = {.data = NULL}, wanted = {.data = NULL};
+	struct bytes got = {}, wanted = {};
 	struct rk_error err;
 
-	assert_int_equal(rk_client_snapshot_save(c, NULL, collect, &got, &err),
-			 RK_OK);
+	assert_int_equal(
+		rk_client_snapshot_save(c, nullptr, collect, &got, &err),
+		RK_OK);
 	make_snapshot(9, 5, 'x', &wanted);
 	assert_int_equal(got.len, wanted.len);
 	assert_memory_equal(got.data, wanted.data, got.len);
@@ -213,11 +214,12 @@ expect_saved(struct rk_client *c)
 static void
 expect_damaged(struct rk_client *c)
 {
-	struct bytes got = {.data = NULL};
+	struct bytes got = {};
 	struct rk_error err;
 
-	assert_int_equal(rk_client_snapshot_save(c, NULL, collect, &got, &err),
-			 RK_CORRUPT);
+	assert_int_equal(
+		rk_client_snapshot_save(c, nullptr, collect, &got, &err),
+		RK_CORRUPT);
 	bytes_append_char(&got, '\0');
 	assert_null(strstr((const char *)got.data, "trailer"));
 	bytes_close(&got);
@@ -226,7 +228,7 @@ expect_damaged(struct rk_client *c)
 static size_t
 snapshot_bytes(void)
 {
-	struct bytes all = {0};
+	struct bytes all = {};
 	size_t len;
 
 	make_snapshot(9, 5, 'x', &all);
@@ -244,10 +246,8 @@ save_fails_if_any_byte_is_wrong(void **state)
 
 	(void)state;
 	/* One byte of the payload is like any other. */
-	for (m.flipped = 1;
-	     m.flipped<len; m.flipped += m.flipped> 400 && m.flipped + 200 < len
-		     ? 100
-		     : 1)
+	for (m.flipped = 1; m.flipped < len;
+	     m.flipped += m.flipped > 400 && m.flipped + 200 < len ? 100 : 1)
 		expect_damaged(c);
 	stop(&m, 1, c);
 }
@@ -338,12 +338,13 @@ save_that_cannot_go_on_is_no_snapshot(void **state)
 	struct member m = {
 		.applied = 9, .taken = 9, .breaks = true, .forgets = true};
 	struct rk_client *c = start(&m, 1, 2000);
-	struct bytes got = {.data = NULL};
+	struct bytes got = {};
 	struct rk_error err;
 
 	(void)state;
-	assert_int_equal(rk_client_snapshot_save(c, NULL, collect, &got, &err),
-			 RK_FAILED);
+	assert_int_equal(
+		rk_client_snapshot_save(c, nullptr, collect, &got, &err),
+		RK_FAILED);
 	assert_int_equal(got.len, PIECE_BYTES);
 	assert_int_equal(m.takings, 1);
 	bytes_close(&got);
@@ -356,12 +357,13 @@ save_that_is_cut_without_a_strong_etag_fails(void **state)
 	struct member m = {
 		.applied = 9, .taken = 9, .breaks = true, .is_weak = true};
 	struct rk_client *c = start(&m, 1, 2000);
-	struct bytes got = {.data = NULL};
+	struct bytes got = {};
 	struct rk_error err;
 
 	(void)state;
-	assert_int_equal(rk_client_snapshot_save(c, NULL, collect, &got, &err),
-			 RK_FAILED);
+	assert_int_equal(
+		rk_client_snapshot_save(c, nullptr, collect, &got, &err),
+		RK_FAILED);
 	assert_non_null(strstr(err.text, "after 400 bytes"));
 	bytes_close(&got);
 	stop(&m, 1, c);
@@ -375,12 +377,13 @@ save_that_cannot_be_resumed_repeats_no_bytes(void **state)
 			   .breaks = true,
 			   .has_no_ranges = true};
 	struct rk_client *c = start(&m, 1, 2000);
-	struct bytes got = {.data = NULL};
+	struct bytes got = {};
 	struct rk_error err;
 
 	(void)state;
-	assert_int_equal(rk_client_snapshot_save(c, NULL, collect, &got, &err),
-			 RK_FAILED);
+	assert_int_equal(
+		rk_client_snapshot_save(c, nullptr, collect, &got, &err),
+		RK_FAILED);
 	assert_non_null(strstr(err.text, "cannot resume"));
 	assert_int_equal(got.len, PIECE_BYTES);
 	bytes_close(&got);
@@ -410,7 +413,7 @@ member_that_is_cut_off_is_not_asked_for_one(void **state)
 	struct member members[] = {{.is_cut_off = true, .taken = 7},
 				   {.applied = 9, .taken = 9}};
 	struct rk_client *c = start(members, 2, 2000);
-	struct bytes none = {.data = NULL};
+	struct bytes none = {};
 	struct rk_error err;
 
 	(void)state;
@@ -419,8 +422,9 @@ member_that_is_cut_off_is_not_asked_for_one(void **state)
 	stop(members, 2, c);
 	members[0] = (struct member){.is_cut_off = true, .taken = 7};
 	c = start(members, 1, 500);
-	assert_int_equal(rk_client_snapshot_save(c, NULL, collect, &none, &err),
-			 RK_NO_LEADER);
+	assert_int_equal(
+		rk_client_snapshot_save(c, nullptr, collect, &none, &err),
+		RK_NO_LEADER);
 	assert_int_equal(none.len, 0);
 	assert_int_equal(members[0].takings, 0);
 	stop(members, 1, c);

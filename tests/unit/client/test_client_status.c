@@ -20,14 +20,14 @@ struct cluster;
 struct member {
 	struct cluster *cluster;
 	unsigned id;
-	struct fake_server *server; /* NULL: it is down. */
+	struct fake_server *server; /* Null: it is down. */
 	char url[64];
 	const char *_Atomic role;
 	_Atomic unsigned leader;
 	const char *stream; /* As the leader says: its state. */
 	unsigned lag;
 	const char *disk;
-	const char *fullness; /* Members that it has besides; or NULL. */
+	const char *fullness; /* Members that it has besides; or null. */
 	_Atomic bool hangs;
 	unsigned next_leader; /* Once it has said who leads. */
 	bool is_other;   /* It has lost its disk, and begun another cluster. */
@@ -92,7 +92,7 @@ print_status(const struct member *m, struct bytes *out)
 		     "\"addresses\":",
 		     m->id, m->is_other ? "0b1e" : "5c1e", m->role, m->leader,
 		     m->leader > 0 ? k->members[m->leader - 1].url : "", m->url,
-		     m->disk, m->fullness != NULL ? m->fullness : "");
+		     m->disk, m->fullness != nullptr ? m->fullness : "");
 	print_addresses(m, out);
 	bytes_append_text(out, ",\"error\":null,\"streams\":[");
 	if (strcmp(m->role, "leader") == 0)
@@ -100,23 +100,23 @@ print_status(const struct member *m, struct bytes *out)
 	bytes_append_text(out, "]}");
 }
 
-/* Why `from` gets no status of `m`; NULL if it does. */
+/* Why `from` gets no status of `m`; null if it does. */
 static const char *
 why_silent(const struct member *from, const struct member *m)
 {
 	if (m == from)
-		return NULL;
+		return nullptr;
 	if (m->hangs || m->delay_ms >= 1000 || m->is_cut_off ||
 	    from->is_cut_off)
 		return "no answer in time";
-	return m->server == NULL ? "connection refused" : NULL;
+	return m->server == nullptr ? "connection refused" : nullptr;
 }
 
 static enum fake_action
 serve_survey(struct member *from, struct bytes *out)
 {
 	const struct member *m, *all = from->cluster->members;
-	struct bytes body = {.data = NULL};
+	struct bytes body = {};
 
 	if (from->bad_surveys > 0) {
 		from->bad_surveys--;
@@ -130,7 +130,7 @@ serve_survey(struct member *from, struct bytes *out)
 
 		bytes_printf(&body, "%s{\"id\":%u,\"address\":\"%s\",",
 			     m > all ? "," : "", m->id, m->url);
-		if (why != NULL) {
+		if (why != nullptr) {
 			bytes_printf(
 				&body,
 				"\"error\":\"%s\",\"cause\":\"%s\",\"status\":"
@@ -155,7 +155,7 @@ static enum fake_action
 serve(void *user, const struct fake_request *r, struct bytes *out)
 {
 	struct member *m = user;
-	struct bytes body = {.data = NULL};
+	struct bytes body = {};
 	char headers[64];
 
 	if (m->hangs)
@@ -219,7 +219,7 @@ start(struct cluster *k, unsigned up)
 	struct rk_error err;
 	unsigned i;
 
-	*k = (struct cluster){.members = {{.cluster = NULL}}};
+	*k = (struct cluster){.members = {{.cluster = nullptr}}};
 	for (i = 0; i < MEMBERS; i++) {
 		k->members[i] =
 			(struct member){.cluster = k,
@@ -247,7 +247,7 @@ stop(struct cluster *k, struct rk_client *c)
 
 	rk_client_close(c);
 	for (i = 0; i < MEMBERS; i++) {
-		if (k->members[i].server != NULL)
+		if (k->members[i].server != nullptr)
 			fake_server_stop(k->members[i].server);
 	}
 }
@@ -522,7 +522,7 @@ no_leader_names_each_endpoint_of_another_cluster(void **state)
 	assert_int_equal(append(c, &err), RK_NO_LEADER);
 	assert_non_null(strstr(err.text, strrchr(other.members[0].url, ':')));
 	assert_non_null(strstr(err.text, strrchr(other.members[1].url, ':')));
-	stop(&other, NULL);
+	stop(&other, nullptr);
 	stop(&k, c);
 }
 
@@ -727,7 +727,8 @@ waiting_gives_a_slow_member_its_time(void **state)
 	rk_client_close(start(&k, 3));
 	k.members[2].delay_ms = 1200;
 	c = open_at(&k.members[0], 60000);
-	assert_int_equal(rk_client_status_wait(c, NULL, NULL, &s, &err), RK_OK);
+	assert_int_equal(rk_client_status_wait(c, nullptr, nullptr, &s, &err),
+			 RK_OK);
 	assert_string_equal(s->reason, "");
 	rk_cluster_status_free(s);
 	stop(&k, c);
@@ -774,7 +775,7 @@ waiting_lasts_until_the_timeout_if_nobody_is_up(void **state)
 	struct rk_client *c = start(&k, 0);
 
 	(void)state;
-	assert_int_equal(rk_client_status_wait(c, NULL, NULL, &s, &err),
+	assert_int_equal(rk_client_status_wait(c, nullptr, nullptr, &s, &err),
 			 RK_UNREACHABLE);
 	assert_non_null(strstr(err.text, "connection refused"));
 	assert_true(clock_now_ms() >= begun_ms + 500);

@@ -8,7 +8,7 @@
 static void
 set_stays_in_order_and_without_doubles(void **state)
 {
-	struct id_set set = {.count = 0};
+	struct id_set set = {};
 
 	(void)state;
 	assert_true(id_set_add(&set, 5));
@@ -31,7 +31,7 @@ set_stays_in_order_and_without_doubles(void **state)
 static void
 set_takes_no_more_than_the_limit(void **state)
 {
-	struct id_set set = {.count = 0};
+	struct id_set set = {};
 	rk_id id;
 
 	(void)state;
@@ -89,7 +89,7 @@ valid_refuses_what_cannot_work(void **state)
 static void
 valid_refuses_more_members_than_the_limit_in_all(void **state)
 {
-	struct configuration c = {.voters = {.count = 0}};
+	struct configuration c = {.voters = {}};
 	rk_id id;
 
 	(void)state;

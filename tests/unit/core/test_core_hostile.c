@@ -38,7 +38,7 @@ static void
 lies_are_answered_or_refused_and_nothing_breaks(void **state)
 {
 	const char *text = getenv("STEPS");
-	uint64_t steps = text != NULL ? strtoull(text, NULL, 0) : 3000;
+	uint64_t steps = text != nullptr ? strtoull(text, nullptr, 0) : 3000;
 	uint64_t seed = unit_seed();
 	uint64_t i;
 

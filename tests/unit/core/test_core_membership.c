@@ -440,7 +440,7 @@ change_is_answered_once_the_joint_phase_is_over(void **state)
 static void
 leaving_members_make_room_for_new_ones(void **state)
 {
-	struct id_set learners = {.count = 0};
+	struct id_set learners = {};
 	struct core_status status;
 	struct event ev = {.type = EVENT_CONFIGURE};
 	struct lone l;
@@ -497,17 +497,17 @@ far_leader_is_followed_by_one_without_any_term_alone(void **state)
 	struct lone *l = *state;
 	rk_term far = LIMIT_NUMBER - 1;
 
-	lone_vote(l, 3, far, (struct log_end){0});
+	lone_vote(l, 3, far, (struct log_end){});
 	assert_false(lone_granted(l)); /* It is a first member. */
-	lone_append(l, 3, 1, (struct log_end){0}, "", 0);
-	lone_append(l, 2, far, (struct log_end){0}, "", 0);
+	lone_append(l, 3, 1, (struct log_end){}, "", 0);
+	lone_append(l, 2, far, (struct log_end){}, "", 0);
 	assert_false(lone_reply(l)->success);
 	assert_int_equal(core_term(l->core), 1);
 	lone_close(l);
 
 	lone_init(l, 23);
 	lone_start(l);
-	lone_append(l, 2, far, (struct log_end){0}, "1", 0);
+	lone_append(l, 2, far, (struct log_end){}, "1", 0);
 	assert_true(lone_reply(l)->success);
 	assert_int_equal(core_term(l->core), far);
 	lone_close(l);

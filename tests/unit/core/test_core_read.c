@@ -130,7 +130,7 @@ silent_member_is_asked_for_few_rounds(void **state)
 	lead(l);
 	for (i = 1; i <= 100; i++) {
 		ask(l, i);
-		asked += lone_sent(l, MESSAGE_HEARTBEAT, 3) != NULL;
+		asked += lone_sent(l, MESSAGE_HEARTBEAT, 3) != nullptr;
 		answer = answer_to(l, 2);
 		lone_receive(l, answer);
 		assert_int_equal(l->effects.read_count, 1);
@@ -240,7 +240,7 @@ static void
 silent_member_is_asked_for_few_rounds_between_quick_ones(void **state)
 {
 	struct lone *l = *state;
-	struct message answer, late = {.from = 0};
+	struct message answer, late = {};
 	size_t asked = 0;
 	uint64_t i;
 
@@ -251,7 +251,8 @@ silent_member_is_asked_for_few_rounds_between_quick_ones(void **state)
 		lone_receive(l, answer);
 		lone_pass(l, i % 2 * 2);
 		ask(l, i + 1);
-		if (lone_sent(l, MESSAGE_HEARTBEAT, 3) != NULL && asked++ == 0)
+		if (lone_sent(l, MESSAGE_HEARTBEAT, 3) != nullptr &&
+		    asked++ == 0)
 			late = answer_to(l, 3);
 	}
 	assert_in_range(asked, 1, 20);

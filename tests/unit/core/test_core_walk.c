@@ -49,8 +49,8 @@ leader_or_anybody(struct cluster *k)
 static void
 configure(struct cluster *k)
 {
-	struct id_set voters = {.count = 0};
-	struct id_set learners = {.count = 0};
+	struct id_set voters = {};
+	struct id_set learners = {};
 	rk_id id;
 
 	for (id = 1; id <= k->count; id++) {
@@ -94,11 +94,11 @@ trouble(struct cluster *k, const struct habits *h)
 	rk_id id = anybody(k);
 	rk_id other = anybody(k);
 
-	if (chance(k, h->crash, 10000) && cluster_core(k, id) != NULL)
+	if (chance(k, h->crash, 10000) && cluster_core(k, id) != nullptr)
 		cluster_crash(k, id, (size_t)prng_range(&k->prng, 0, 4));
-	if (cluster_core(k, id) == NULL && chance(k, 1, 50))
+	if (cluster_core(k, id) == nullptr && chance(k, 1, 50))
 		cluster_start(k, id);
-	if (chance(k, h->pause, 10000) && cluster_core(k, id) != NULL)
+	if (chance(k, h->pause, 10000) && cluster_core(k, id) != nullptr)
 		cluster_member(k, id)->paused = true;
 	if (chance(k, 1, 200))
 		cluster_member(k, other)->paused = false;
@@ -204,7 +204,7 @@ heal(struct cluster *k)
 	for (id = 1; id <= k->count; id++)
 		cluster_member(k, id)->paused = false;
 	for (id = 1; id <= k->count; id++)
-		if (cluster_core(k, id) == NULL)
+		if (cluster_core(k, id) == nullptr)
 			cluster_start(k, id);
 	cluster_run(k, 30000);
 	id = cluster_leader(k);
@@ -269,7 +269,7 @@ static void
 walks_keep_every_promise(void **state)
 {
 	const char *text = getenv("STEPS");
-	uint64_t steps = text != NULL ? strtoull(text, NULL, 0) : 30000;
+	uint64_t steps = text != nullptr ? strtoull(text, nullptr, 0) : 30000;
 	uint64_t seed = unit_seed();
 	uint64_t i;
 

@@ -46,7 +46,7 @@ ballot_hears_voters_only_and_the_first_word_counts(void **state)
 {
 	struct configuration c = {.voters = {.count = 3, .ids = {1, 2, 3}},
 				  .learners = {.count = 1, .ids = {4}}};
-	struct ballot b = {.count = 0};
+	struct ballot b = {};
 
 	(void)state;
 	ballot_add(&b, &c, (struct quorum_vote){1, true});

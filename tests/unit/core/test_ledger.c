@@ -31,7 +31,7 @@ ledger_of(struct ledger *l, const char *terms)
 
 	ledger_init(l, (struct log_end){0, 0}, &base);
 	for (; *terms != '\0'; terms++)
-		ledger_append(l, (rk_term)(*terms - '0'), 1, NULL);
+		ledger_append(l, (rk_term)(*terms - '0'), 1, nullptr);
 }
 
 static void

@@ -23,7 +23,7 @@ after(uint64_t window, uint64_t bytes, uint64_t inflight_bytes, uint64_t ms)
 static void
 request_is_a_quarter_of_the_window_up_to_the_limit(void **state)
 {
-	const struct pace p = {0};
+	const struct pace p = {};
 
 	(void)state;
 	assert_int_equal(pace_window_bytes(&p), LEAST);
@@ -75,7 +75,7 @@ carry(struct pace *p, uint64_t bytes, uint64_t from_ms, uint64_t to_ms)
 static void
 rate_follows_the_link_and_leaves_out_pauses(void **state)
 {
-	struct pace p = {0};
+	struct pace p = {};
 
 	(void)state;
 	assert_int_equal(pace_rate(&p, 1000), 0);

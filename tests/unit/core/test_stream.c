@@ -474,7 +474,7 @@ any_walk_keeps_the_invariants(void **state)
 		    ev.type == STREAM_EV_NEWER_TERM)
 			ev.type = STREAM_EV_TIME;
 		if (prng_range(&prng, 0, 4) == 0)
-			ledger_append(&f->ledger, 1, 1, NULL);
+			ledger_append(&f->ledger, 1, 1, nullptr);
 		if (f->ledger.last > f->ledger.snapshot.last.index &&
 		    prng_range(&prng, 0, 400) == 0)
 			flow_compact(

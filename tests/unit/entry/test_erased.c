@@ -34,7 +34,7 @@ random_line(struct prng *p, struct bytes *out, rk_index index, size_t len)
 		.index = index,
 		.term = 1 + index / 100,
 		.time_ms = 1000 * index,
-		.session = index % 2 ? "data" : NULL,
+		.session = index % 2 ? "data" : nullptr,
 		.seq = index % 2 ? index : 0,
 		.data = data,
 		.len = len,
@@ -54,7 +54,7 @@ random_line(struct prng *p, struct bytes *out, rk_index index, size_t len)
 static void
 only_type_and_data_of_a_line_change(void **state)
 {
-	struct bytes whole = {.data = NULL}, gone = {.data = NULL};
+	struct bytes whole = {}, gone = {};
 	struct line was, is;
 	struct erased e;
 	struct prng p;
@@ -102,7 +102,7 @@ what_is_no_data_is_not_erased(void **state)
 		{.index = 2, .type = RK_ENTRY_CONFIGURATION, .data = "{}", 2},
 		{.index = 3, .type = RK_ENTRY_DATA},
 	};
-	struct bytes line = {.data = NULL};
+	struct bytes line = {};
 	struct erased e;
 	size_t i;
 
@@ -119,8 +119,8 @@ what_is_no_data_is_not_erased(void **state)
 static void
 recode(const char *text, const char *record, const char *note)
 {
-	struct erased_list list = {.count = 0};
-	struct bytes out = {.data = NULL};
+	struct erased_list list = {};
+	struct bytes out = {};
 	struct rk_error err;
 	json_t *root;
 
@@ -167,8 +167,8 @@ a_list_comes_back_as_it_was(void **state)
 		"[[1,0,20,90,4,0,null,null]]",
 		"[[1,0,20,90,4,0,null,9,4294967296]]",
 	};
-	struct erased_list list = {.count = 0}, back = {.count = 0};
-	struct bytes text = {.data = NULL}, again = {.data = NULL};
+	struct erased_list list = {}, back = {};
+	struct bytes text = {}, again = {};
 	struct rk_error err;
 	json_t *root;
 	uint32_t i;
@@ -209,7 +209,7 @@ a_list_comes_back_as_it_was(void **state)
 static void
 sums_are_of(const struct sums *sums, struct slice text)
 {
-	struct sums anew = {.bytes = 0};
+	struct sums anew = {};
 
 	sums_begin(&anew, &sums->begin);
 	sums_add(&anew, text.data, text.len);
@@ -239,7 +239,7 @@ sums_follow_a_change_anywhere(void **state)
 		struct beginning begin = {.index = begins[i] ? 2 : 0,
 					  .offset = begins[i],
 					  .crc32c = begins[i] ? 99 : 0};
-		struct sums sums = {.bytes = 0};
+		struct sums sums = {};
 
 		sums_begin(&sums, &begin);
 		sums_add(&sums, text, size);
@@ -284,7 +284,7 @@ static void
 history_is(struct history *h, const struct bytes *lines)
 {
 	struct bytes file = sample_read(sample_history(h));
-	struct sums sums = {.bytes = 0};
+	struct sums sums = {};
 
 	assert_int_equal(file.len, lines->len);
 	assert_memory_equal(file.data, lines->data, lines->len);
@@ -299,14 +299,14 @@ static void
 erase_some(struct prng *p, rk_index count)
 {
 	char *dir = sample_dir();
-	struct bytes lines = {.data = NULL}, text = {.data = NULL};
+	struct bytes lines = {}, text = {};
 	uint64_t *places = mem_alloc(count + 2, sizeof *places);
 	struct rk_error err;
 	struct history *h;
 	struct erased e;
 	rk_index i, k;
 
-	assert_int_equal(sample_history_open(dir, NULL, 0, 0, 0, &h, &err),
+	assert_int_equal(sample_history_open(dir, nullptr, 0, 0, 0, &h, &err),
 			 RK_OK);
 	for (i = 1; i <= count; i++) {
 		text.len = 0;

@@ -25,7 +25,7 @@ static const struct rk_entry plain = {
 static void
 assert_encodes_to(const struct rk_entry *entry, const char *text)
 {
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 
 	bytes_append_text(&out, ">");
 	line_encode(&out, entry);
@@ -38,7 +38,7 @@ static void
 assert_data_is_written(const char *data, size_t len, const char *written)
 {
 	struct rk_entry entry = plain;
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 
 	entry.data = data;
 	entry.len = len;
@@ -81,8 +81,8 @@ author_follows_the_time(void **state)
 		HEAD ",\"key\":\"k\",\"by\":\"a\",\"data\":\"\"}\n",
 	};
 	const struct line_keyed keyed = {.by = {(const uint8_t *)"a@b", 3}};
-	struct bytes none = {.data = NULL}, out = {.data = NULL};
-	struct line line = {.len = 0};
+	struct bytes none = {}, out = {};
+	struct line line = {};
 	size_t i;
 
 	(void)state;
@@ -109,7 +109,7 @@ encode_writes_key_and_lease_before_the_data(void **state)
 {
 	struct line_keyed keyed = {
 		{(const uint8_t *)"a \"b\"/c\\", 8}, 10000, 5, {0}};
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 	struct rk_entry entry = plain;
 
 	(void)state;
@@ -160,16 +160,16 @@ static void
 assert_encodes_all(const struct rk_entry *first, const struct slice *data,
 		   uint64_t count)
 {
-	struct bytes all = {.data = NULL};
-	struct bytes each = {.data = NULL};
+	struct bytes all = {};
+	struct bytes each = {};
 	struct rk_entry entry = *first;
 	uint32_t sizes[3];
 	size_t before;
 	uint64_t i;
 
 	assert_true(count <= LEN(sizes));
-	line_encode_all(&all, first, &(struct line_keyed){.was = 0}, data,
-			count, sizes);
+	line_encode_all(&all, first, &(struct line_keyed){}, data, count,
+			sizes);
 	for (i = 0; i < count; i++) {
 		entry.data = data[i].data;
 		entry.len = data[i].len;
@@ -177,7 +177,7 @@ assert_encodes_all(const struct rk_entry *first, const struct slice *data,
 		line_encode(&each, &entry);
 		assert_int_equal(sizes[i], each.len - before);
 		entry.index++;
-		entry.seq += entry.session != NULL;
+		entry.seq += entry.session != nullptr;
 	}
 	assert_int_equal(all.len, each.len);
 	assert_memory_equal(all.data, each.data, all.len);
@@ -192,14 +192,14 @@ encode_all_writes_what_encode_writes_for_each(void **state)
 		1, 8, 9, 98, 99, 999999, 1000000, 109, LIMIT_NUMBER - 2};
 	const struct slice data[] = {{(const uint8_t *)"set a 1", 7},
 				     {(const uint8_t *)"\xff\"", 2},
-				     {NULL, 0}};
+				     {nullptr, 0}};
 	struct rk_entry entry = {.term = 2, .time_ms = 1};
 	size_t i;
 
 	(void)state;
 	for (i = 0; i < LEN(from); i++) {
 		entry.index = from[i];
-		entry.session = NULL;
+		entry.session = nullptr;
 		entry.seq = 0;
 		assert_encodes_all(&entry, data, LEN(data));
 		entry.session = "8f3a91";
@@ -219,7 +219,7 @@ encode_escapes_what_must_be_and_no_more(void **state)
 	assert_data_is_written("\xc3\xa9\xe2\x82\xac\xf0\x9f\x98\x80<>&'", 13,
 			       "\"data\":\"\xc3\xa9\xe2\x82\xac"
 			       "\xf0\x9f\x98\x80<>&'\"");
-	assert_data_is_written(NULL, 0, "\"data\":\"\"");
+	assert_data_is_written(nullptr, 0, "\"data\":\"\"");
 }
 
 /* The encoder steps over eight plain bytes at once. */
@@ -228,7 +228,7 @@ encode_escapes_each_byte_at_every_place(void **state)
 {
 	enum { BYTES = 16 + 8 + 3 }; /* Each size of step has its own code. */
 	static const char short_of[] = "\"\"\\\\\bb\ff\nn\rr\tt";
-	struct bytes wanted = {.data = NULL};
+	struct bytes wanted = {};
 	char data[BYTES + 1] = "";
 	const char *letter;
 	int at, c;
@@ -337,7 +337,7 @@ scan_refuses_other_numbers(void **state)
 		"18446744073709551623",
 		"null",
 	};
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	size_t i;
 
 	(void)state;
@@ -400,7 +400,7 @@ scan_refuses_other_data(void **state)
 		"\"seq\":1,\"session\":\"a\",\"data\":\"\"",
 		"\"data\":\"\",\"more\":1",
 	};
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	size_t i;
 
 	(void)state;
@@ -435,7 +435,7 @@ scan_refuses_other_keys(void **state)
 		",\"key\":\"a\",\"key\":\"a\"",
 		",\"key\":\"\xff\"",
 	};
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	size_t i;
 
 	(void)state;
@@ -541,15 +541,15 @@ session_ids_are_short_and_plain(void **state)
 				 c != 0 && strchr("abcdefghijklmnopqrstuvwxyz"
 						  "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 						  "0123456789._-",
-						  c) != NULL);
+						  c) != nullptr);
 	}
 }
 
 static void
 marked_line_is_the_line_with_repeat(void **state)
 {
-	struct bytes out = {.data = NULL};
-	struct bytes line = {.data = NULL};
+	struct bytes out = {};
+	struct bytes line = {};
 	struct slice slice;
 	struct line scanned;
 
@@ -591,7 +591,7 @@ step_refuses_what_has_no_head_or_no_end(void **state)
 
 	(void)state;
 	for (i = 0; i < LEN(text); i++) {
-		line = (struct line){.index = 0};
+		line = (struct line){};
 		if (line_step(text[i], strlen(text[i]), &line))
 			fail_msg("stepped over %s", text[i]);
 	}

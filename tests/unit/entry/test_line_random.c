@@ -152,8 +152,8 @@ sample_new(struct sample *s, size_t len, struct prng *random)
 static void
 assert_comes_back(const struct sample *s)
 {
-	struct bytes text = {.data = NULL};
-	struct bytes data = {.data = NULL};
+	struct bytes text = {};
+	struct bytes data = {};
 	const char *complaint;
 	struct line line;
 	uint8_t *exact;
@@ -176,7 +176,7 @@ assert_comes_back(const struct sample *s)
 	if (data.len > 0)
 		assert_memory_equal(data.data, s->data.data, data.len);
 	complaint = line_oracle_complaint(exact, &line);
-	if (complaint != NULL)
+	if (complaint != nullptr)
 		fail_msg("%s: %.*s", complaint, (int)line.len,
 			 (const char *)text.data);
 	mem_free(exact);
@@ -204,8 +204,8 @@ any_entry_comes_back(void **state)
 static void
 any_data_is_encoded_alike_among_many(void **state)
 {
-	struct bytes all = {.data = NULL};
-	struct bytes one = {.data = NULL};
+	struct bytes all = {};
+	struct bytes one = {};
 	struct slice data;
 	struct prng random;
 	struct sample s;
@@ -288,8 +288,8 @@ large_data_of_every_kind_comes_back(void **state)
 static void
 text_in_base64_is_refused_at_every_length(void **state)
 {
-	struct bytes data = {.data = NULL};
-	struct bytes text = {.data = NULL};
+	struct bytes data = {};
+	struct bytes text = {};
 	struct line line;
 	size_t len;
 	int pad;
@@ -321,8 +321,8 @@ text_in_base64_is_refused_at_every_length(void **state)
 static void
 padding_within_base64_is_refused(void **state)
 {
-	struct bytes data = {.data = NULL};
-	struct bytes text = {.data = NULL};
+	struct bytes data = {};
+	struct bytes text = {};
 	struct line line;
 
 	(void)state;
@@ -415,7 +415,7 @@ assert_found_behind(const struct bytes *before, const struct bytes *text)
 static void
 line_is_found_behind_any_other(void **state)
 {
-	struct bytes lines[2] = {{.data = NULL}};
+	struct bytes lines[2] = {{.data = nullptr}};
 	struct prng random;
 	struct sample s;
 	unsigned round;
@@ -433,7 +433,7 @@ line_is_found_behind_any_other(void **state)
 			s.entry.seq++;
 		} else if (round % 4 == 2) {
 			/* With a session, and without. */
-			s.entry.session = s.entry.session ? NULL : "a";
+			s.entry.session = s.entry.session ? nullptr : "a";
 		}
 		text->len = 0;
 		encode(text, &s);
@@ -449,8 +449,8 @@ line_is_found_behind_any_other(void **state)
 static void
 damaged_line_is_refused_or_another_canonical_one(void **state)
 {
-	struct bytes line = {.data = NULL};
-	struct bytes damaged = {.data = NULL};
+	struct bytes line = {};
+	struct bytes damaged = {};
 	const char *complaint;
 	unsigned int taken = 0;
 	unsigned int round;
@@ -475,7 +475,7 @@ damaged_line_is_refused_or_another_canonical_one(void **state)
 			continue;
 		taken++;
 		complaint = line_oracle_complaint(damaged.data, &found);
-		if (complaint != NULL)
+		if (complaint != nullptr)
 			fail_msg("%s: %.*s", complaint, (int)damaged.len,
 				 (const char *)damaged.data);
 	}

@@ -20,7 +20,7 @@ parsed(const char *text)
 	struct crontab t;
 
 	zone_enter("UTC");
-	crontab_parse(&t, "FILE", NULL, mem_strdup(text), strlen(text));
+	crontab_parse(&t, "FILE", nullptr, mem_strdup(text), strlen(text));
 	return t;
 }
 
@@ -109,15 +109,15 @@ line_is_found_in_the_form_of_each_cron(void **state)
 static void
 variables_are_read_as_cron_reads_them(void **state)
 {
-	/* A line, and the value that it gives to A; NULL: it sets no variable.
+	/* A line, and the value that it gives to A; null: it sets no variable.
 	 */
 	static const char *const rows[][2] = {
 		{"A=b c \t\r", "b c"}, {" \tA = b=#c", "b=#c"},
 		{"A=\" b \"", " b"},   {"'A'='b' ", "b"},
 		{"A=\"'b'\"", "b"},    {"A=\"\"", ""},
-		{"A=b\"", "b\""},      {"A=\"b", NULL},
-		{"A='b' c", NULL},     {"A B=c", NULL},
-		{"#A=b", NULL},
+		{"A=b\"", "b\""},      {"A=\"b", nullptr},
+		{"A='b' c", nullptr},  {"A B=c", nullptr},
+		{"#A=b", nullptr},
 	};
 
 	(void)state;
@@ -129,7 +129,7 @@ variables_are_read_as_cron_reads_them(void **state)
 		snprintf(text, sizeof text, "%s\n" HEAD, rows[i][0]);
 		t = parsed(text);
 		value = crontab_variable(&t, t.duty, "A");
-		if (rows[i][1] == NULL)
+		if (rows[i][1] == nullptr)
 			assert_null(value);
 		else
 			assert_string_equal(value, rows[i][1]);
@@ -263,7 +263,7 @@ file_in_utf16_is_named_as_such(void **state)
 	struct crontab t;
 
 	(void)state;
-	crontab_parse(&t, "FILE", NULL, mem_dup(text, sizeof text),
+	crontab_parse(&t, "FILE", nullptr, mem_dup(text, sizeof text),
 		      sizeof text - 1);
 	assert_int_equal(t.fault_count, 1);
 	assert_non_null(

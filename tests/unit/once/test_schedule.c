@@ -36,7 +36,7 @@ check_row(char *row)
 	const enum rk_code rc = schedule_read(&s, text, &err);
 
 	if (strstr(row, "invalid\t") == row ||
-	    strstr(row, "\trefused\t") != NULL) {
+	    strstr(row, "\trefused\t") != nullptr) {
 		if (rc != RK_USAGE)
 			fail_msg("%s is accepted", text);
 		return;
@@ -72,7 +72,7 @@ lines_start_when_debians_cron_starts_them(void **state)
 
 	(void)state;
 	assert_non_null(file);
-	while (fgets(row, sizeof row, file) != NULL) {
+	while (fgets(row, sizeof row, file) != nullptr) {
 		if (row[0] != '#' && count++ > 0)
 			check_row(row);
 	}
@@ -282,7 +282,7 @@ random_schedules_agree_with_a_scan_of_every_minute(void **state)
 	prng_init(&prng, unit_seed());
 	for (unsigned round = 0; round < unit_rounds(112); round++) {
 		const char *const *const change = changes[round % LEN(changes)];
-		struct bytes text = {.data = NULL};
+		struct bytes text = {};
 		const struct model m = make_model(&prng, &text);
 		int64_t day;
 

@@ -25,7 +25,7 @@ at(const char *text)
 	return date.time_ms;
 }
 
-/* It is valid until the next call. `second` may be NULL. */
+/* It is valid until the next call. `second` may be null. */
 static const struct timetable *
 timetable(const char *first, const char *second)
 {
@@ -36,7 +36,7 @@ timetable(const char *first, const char *second)
 
 	zone_enter("UTC");
 	t = (struct timetable){.schedules = schedules,
-			       .count = second != NULL ? 2 : 1,
+			       .count = second != nullptr ? 2 : 1,
 			       .grace_ms = SLOT_GRACE_MS};
 	for (size_t i = 0; i < t.count; i++)
 		assert_int_equal(schedule_read(&schedules[i], texts[i], &err),
@@ -108,7 +108,7 @@ long_schedules_are_stored_as_a_hash(void **state)
 	assert_string_not_equal(
 		timetable(minutes, "1,2,3,4,5,6,7,8,9 1,2,3,4 * * *")->text,
 		other);
-	assert_string_equal(timetable(minutes, NULL)->text, minutes);
+	assert_string_equal(timetable(minutes, nullptr)->text, minutes);
 }
 
 static void
@@ -126,11 +126,11 @@ changed_schedule_is_due_from_this_minute_and_after_its_slot(void **state)
 	(void)state;
 	for (size_t i = 0; i < LEN(rows); i++) {
 		struct run_record r =
-			ran(timetable("30 2 * * *", NULL), "01 02:30");
+			ran(timetable("30 2 * * *", nullptr), "01 02:30");
 		const uint64_t now_ms = at(rows[i][1]), due_ms = at(rows[i][2]);
 
-		assert_false(slot_plan(&r, timetable(rows[i][0], NULL), now_ms,
-				       now_ms));
+		assert_false(slot_plan(&r, timetable(rows[i][0], nullptr),
+				       now_ms, now_ms));
 		assert_int_equal(r.due_ms, due_ms);
 		assert_int_equal(r.late_ms,
 				 due_ms != 0 ? due_ms + SLOT_GRACE_MS : 0);
@@ -148,8 +148,8 @@ report(struct run_record *r, const struct timetable *t, uint64_t minute_ms)
 static void
 changed_schedule_does_not_hide_a_missed_run(void **state)
 {
-	struct run_record r = ran(timetable("30 2 * * *", NULL), "01 02:30");
-	const struct timetable *const t = timetable("30 4 * * *", NULL);
+	struct run_record r = ran(timetable("30 2 * * *", nullptr), "01 02:30");
+	const struct timetable *const t = timetable("30 4 * * *", nullptr);
 
 	(void)state;
 	slot_plan(&r, t, at("02 02:32"), at("02 02:32"));
@@ -165,7 +165,7 @@ job_that_had_a_period_does_not_repeat_its_run(void **state)
 			       .due_ms = at("02 02:30") + 1000};
 
 	(void)state;
-	slot_plan(&r, timetable("30 2 * * *", NULL), at("01 02:30"),
+	slot_plan(&r, timetable("30 2 * * *", nullptr), at("01 02:30"),
 		  at("01 02:31"));
 	assert_int_equal(r.due_ms, at("02 02:30"));
 	assert_int_equal(r.every_ms, 0);
@@ -174,7 +174,7 @@ job_that_had_a_period_does_not_repeat_its_run(void **state)
 static void
 times_from_a_wrong_clock_are_corrected(void **state)
 {
-	const struct timetable *const t = timetable("30 2 * * *", NULL);
+	const struct timetable *const t = timetable("30 2 * * *", nullptr);
 	struct run_record r = ran(t, "20 02:30");
 
 	(void)state;
@@ -191,7 +191,7 @@ times_from_a_wrong_clock_are_corrected(void **state)
 static void
 host_in_another_zone_repeats_no_run(void **state)
 {
-	const struct timetable *const t = timetable("30 2 * * *", NULL);
+	const struct timetable *const t = timetable("30 2 * * *", nullptr);
 	struct run_record r = ran(t, "01 02:30");
 
 	(void)state;
@@ -214,7 +214,7 @@ miss_is_reported_after_the_grace_and_then_hourly(void **state)
 		{"01 12:25", ""},         {"01 13:14", ""},
 		{"01 13:15", "01 13:10"}, {"01 13:16", ""},
 	};
-	const struct timetable *const t = timetable("*/10 * * * *", NULL);
+	const struct timetable *const t = timetable("*/10 * * * *", nullptr);
 	struct run_record r = ran(t, "01 12:00");
 
 	(void)state;
@@ -226,7 +226,7 @@ miss_is_reported_after_the_grace_and_then_hourly(void **state)
 static void
 long_grace_does_not_delay_further_reports(void **state)
 {
-	struct timetable t = *timetable("0 * * * *", NULL);
+	struct timetable t = *timetable("0 * * * *", nullptr);
 	struct run_record r;
 
 	(void)state;
@@ -241,7 +241,7 @@ long_grace_does_not_delay_further_reports(void **state)
 static void
 miss_is_reported_once_whoever_sees_it_first(void **state)
 {
-	const struct timetable *const t = timetable("* * * * *", NULL);
+	const struct timetable *const t = timetable("* * * * *", nullptr);
 
 	(void)state;
 	for (int is_call_first = 0; is_call_first < 2; is_call_first++) {
@@ -261,7 +261,7 @@ miss_is_reported_once_whoever_sees_it_first(void **state)
 static void
 paused_job_misses_nothing(void **state)
 {
-	const struct timetable *const t = timetable("0 * * * *", NULL);
+	const struct timetable *const t = timetable("0 * * * *", nullptr);
 	struct run_record r = ran(t, "01 12:00");
 
 	(void)state;

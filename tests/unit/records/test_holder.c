@@ -76,7 +76,7 @@ value_is_read_no_further_than_its_end(void **state)
 	assert_true(is(h.host, "web"));
 	assert_true(is(h.pid, ""));
 	assert_true(is(h.info, ""));
-	holder_parse(&h, (struct rk_data){NULL, 0});
+	holder_parse(&h, (struct rk_data){nullptr, 0});
 	assert_true(is(h.host, ""));
 }
 

@@ -325,7 +325,7 @@ a_job_stays_failed_until_a_run_succeeds(void **state)
 {
 	struct run_call call = {
 		.every_ms = HOUR, .tries = 2, .made_ms = NOW, .first = 1};
-	struct run_record r = {.index = 0};
+	struct run_record r = {};
 
 	(void)state;
 	expect("the first run", begin(&r, call, NOW), "");

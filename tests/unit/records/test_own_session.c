@@ -26,7 +26,7 @@ assert_next(struct own_session *s, const char *id, uint64_t seq)
 static void
 session_is_reused_only_once_the_cluster_knows_it(void **state)
 {
-	struct own_session s = {.seq = 0};
+	struct own_session s = {};
 
 	(void)state;
 	made = 0;
@@ -45,7 +45,7 @@ session_is_reused_only_once_the_cluster_knows_it(void **state)
 static void
 session_ends_with_its_runs_its_minute_or_its_process(void **state)
 {
-	struct own_session s = {.seq = 0};
+	struct own_session s = {};
 	uint64_t seq;
 
 	(void)state;

@@ -24,7 +24,7 @@ text_has_a_pattern_or_stands_for_all(void **state)
 	assert_true(selection_text_parse(text(written), &pattern));
 	assert_ptr_equal(pattern.data, written + 3);
 	assert_int_equal(pattern.len, 6);
-	selection_text_format(written, sizeof written, NULL);
+	selection_text_format(written, sizeof written, nullptr);
 	assert_string_equal(written, "all entries");
 	assert_true(selection_text_parse(text(written), &pattern));
 	assert_null(pattern.data);
@@ -49,7 +49,7 @@ only_a_pattern_that_names_them_takes_failed_jobs(void **state)
 	(void)state;
 	assert_true(selection_takes_set_aside("mail/failed/7"));
 	assert_false(selection_takes_set_aside("mail"));
-	assert_false(selection_takes_set_aside(NULL));
+	assert_false(selection_takes_set_aside(nullptr));
 }
 
 int

@@ -141,7 +141,7 @@ alone_teardown(void **state)
 void
 alone_say(struct http_client *c, const char *what, const char *body)
 {
-	struct bytes text = {0};
+	struct bytes text = {};
 	size_t len = strcspn(what, "\n");
 
 	c->got.len = 0;
@@ -173,7 +173,7 @@ alone_take_in(struct alone *f)
 	uint64_t before = inbound_counts(f->http.in).requests;
 
 	while (inbound_counts(f->http.in).requests == before)
-		http_step(&f->http, NULL);
+		http_step(&f->http, nullptr);
 }
 
 int
@@ -186,14 +186,14 @@ alone_ask(struct alone *f, const char *what, const char *body)
 bool
 alone_has_said(const struct alone *f, const char *text)
 {
-	return strstr(http_text(&f->clients[0]), text) != NULL;
+	return strstr(http_text(&f->clients[0]), text) != nullptr;
 }
 
 rk_index
 alone_find(const struct alone *f)
 {
 	const struct slice key = {(const uint8_t *)"a", 1};
-	struct key_entry entry = {0};
+	struct key_entry entry = {};
 
 	keys_find(key_table(f->node), key, &entry);
 	return entry.index;

@@ -24,7 +24,7 @@ struct alone {
 	struct http http;
 	struct http_client clients[2];
 	struct node *node;
-	const struct rk_machine *machine; /* NULL: none. */
+	const struct rk_machine *machine; /* Null: none. */
 	int event_fd;
 	bool disk_hangs;
 	uint64_t timeout_us; /* When the next pass is due. */

@@ -14,7 +14,7 @@
 void
 certs_make(struct certs *c)
 {
-	static const char *const hosts[] = {"127.0.0.1", "localhost", NULL};
+	static const char *const hosts[] = {"127.0.0.1", "localhost", nullptr};
 	struct rk_error err;
 	char other[48];
 
@@ -45,9 +45,9 @@ certs_files(const struct certs *c, const char *name)
 	char dir[96];
 
 	snprintf(dir, sizeof dir, "%s/%s", c->dir, name);
-	assert_int_equal(
-		trust_files_find(dir, NULL, NULL, NULL, false, &files, &err),
-		RK_OK);
+	assert_int_equal(trust_files_find(dir, nullptr, nullptr, nullptr, false,
+					  &files, &err),
+			 RK_OK);
 	return files;
 }
 
@@ -55,7 +55,7 @@ struct trust *
 certs_trust(const struct certs *c, const char *name)
 {
 	struct tls_files files = certs_files(c, name);
-	struct trust *trust = NULL;
+	struct trust *trust = nullptr;
 	struct rk_error err;
 
 	if (trust_open(&files, &trust, &err) != RK_OK)

@@ -112,12 +112,12 @@ configuration_of(const struct event *ev, const struct effect_persist *persist,
 	if (persist->append_type == RK_ENTRY_CONFIGURATION)
 		return persist->configuration;
 	if (ev->type != EVENT_RECEIVE || ev->as.receive->type != MESSAGE_APPEND)
-		return NULL;
+		return nullptr;
 	a = &ev->as.receive->as.append;
 	for (i = 0; i < a->configuration_count; i++)
 		if (a->configurations[i].index == index)
 			return &a->configurations[i].configuration;
-	return NULL;
+	return nullptr;
 }
 
 static uint32_t
@@ -156,7 +156,8 @@ begin_write(struct cluster *k, struct cluster_member *m, const struct event *ev)
 
 		w.entries[i].term = core_term_at(m->core, w.from + i);
 		w.entries[i].size = size_of(ev, persist, w.from + i);
-		w.entries[i].configuration = c == NULL ? NULL : keep(k, c);
+		w.entries[i].configuration =
+			c == nullptr ? nullptr : keep(k, c);
 		if (persist->append_term != 0)
 			assert(w.entries[i].term == persist->append_term);
 	}
@@ -226,7 +227,7 @@ cluster_step(struct cluster *k, rk_id id, struct event ev)
 	struct log_end compact;
 	int rc;
 
-	if (m->core == NULL)
+	if (m->core == nullptr)
 		return CORE_SHUTDOWN;
 	ev.now_ms = k->now_ms;
 	k->steps++;
@@ -286,7 +287,7 @@ cluster_persist(struct cluster *k, rk_id id, size_t count)
 	m->write_count -= count;
 	memmove(m->writes, m->writes + count,
 		m->write_count * sizeof m->writes[0]);
-	if (m->core != NULL) {
+	if (m->core != nullptr) {
 		release(k, m);
 		cluster_step(k, id, ev);
 	}
@@ -297,7 +298,7 @@ cluster_apply(struct cluster *k, rk_id id)
 {
 	struct cluster_member *m = cluster_member(k, id);
 
-	if (m->core == NULL || m->paused || m->applied == m->to_apply)
+	if (m->core == nullptr || m->paused || m->applied == m->to_apply)
 		return;
 	m->applied = m->to_apply;
 	cluster_step(k, id,
@@ -311,7 +312,7 @@ cluster_snapshot(struct cluster *k, rk_id id)
 	struct cluster_member *m = cluster_member(k, id);
 	struct event ev = {.type = EVENT_SNAPSHOT_TAKEN};
 
-	if (m->core == NULL || m->paused || !m->wants_snapshot)
+	if (m->core == nullptr || m->paused || !m->wants_snapshot)
 		return;
 	m->wants_snapshot = false;
 	core_snapshot_meta(m->core, &ev.as.snapshot_taken);
@@ -436,7 +437,7 @@ cluster_deliver(struct cluster *k, size_t i, bool keep_it)
 	}
 	if (keep_it)
 		put(k, mail_copy(m, 0));
-	if (k->cut[m->from][m->to] || cluster_member(k, m->to)->core == NULL)
+	if (k->cut[m->from][m->to] || cluster_member(k, m->to)->core == nullptr)
 		forget(k, m, true);
 	else
 		receive(k, m);
@@ -456,7 +457,7 @@ cluster_start(struct cluster *k, rk_id id)
 	size_t count;
 	size_t i;
 
-	assert(m->core == NULL);
+	assert(m->core == nullptr);
 	/* As the store does: a log that its snapshot outran is of no use. */
 	if (d->last < d->snapshot.last.index ||
 	    (d->snapshot.last.index > d->compacted.index &&
@@ -479,7 +480,7 @@ cluster_start(struct cluster *k, rk_id id)
 
 		runs[i] = (struct term_run){e->term, 1};
 		sizes[i] = e->size;
-		if (e->configuration != NULL)
+		if (e->configuration != nullptr)
 			configurations[start.configuration_count++] =
 				(struct configuration_at){index,
 							  *e->configuration};
@@ -512,7 +513,7 @@ cluster_crash(struct cluster *k, rk_id id, size_t kept)
 	size_t i;
 
 	core_free(m->core);
-	m->core = NULL;
+	m->core = nullptr;
 	m->paused = false;
 	cluster_persist(k, id, kept);
 	for (i = 0; i < m->write_count; i++)

@@ -18,7 +18,7 @@
 struct cluster_entry {
 	rk_term term;
 	uint32_t size;
-	const struct configuration *configuration; /* NULL: none. */
+	const struct configuration *configuration; /* Null: none. */
 };
 
 struct cluster_disk {
@@ -51,7 +51,7 @@ struct cluster_mail {
 
 struct cluster_member {
 	rk_id id;
-	struct core *core; /* NULL: down. */
+	struct core *core; /* Null: down. */
 	struct cluster_disk disk;
 	struct cluster_write *writes; /* Oldest first. */
 	size_t write_count;
@@ -122,7 +122,7 @@ void cluster_close(struct cluster *k);
 
 /* Members are numbered from 1, here too. */
 struct cluster_member *cluster_member(struct cluster *k, rk_id id);
-struct core *cluster_core(struct cluster *k, rk_id id); /* NULL: down. */
+struct core *cluster_core(struct cluster *k, rk_id id); /* Null: down. */
 
 /* Change `k->initial`, settings and disks before this; starts all members. */
 void cluster_start_all(struct cluster *k);

@@ -193,7 +193,7 @@ cluster_check_logs(struct cluster *k)
 			bool agree = false;
 			rk_index i;
 
-			if (x == NULL || y == NULL)
+			if (x == nullptr || y == nullptr)
 				continue;
 			i = core_last(x).index < core_last(y).index
 				    ? core_last(x).index

@@ -65,7 +65,7 @@ cluster_pass(struct cluster *k, uint64_t ms)
 
 	k->now_ms += ms;
 	for (i = 0; i < k->count; i++)
-		if (k->members[i].core != NULL && !k->members[i].paused &&
+		if (k->members[i].core != nullptr && !k->members[i].paused &&
 		    k->members[i].deadline_ms <= k->now_ms) {
 			cluster_step(k, k->members[i].id,
 				     (struct event){.type = EVENT_TIME});
@@ -120,7 +120,7 @@ cluster_leader(struct cluster *k)
 	for (i = 0; i < k->count; i++) {
 		const struct core *c = k->members[i].core;
 
-		if (c != NULL && core_role(c) == ROLE_LEADER &&
+		if (c != nullptr && core_role(c) == ROLE_LEADER &&
 		    core_term(c) > term) {
 			leader = k->members[i].id;
 			term = core_term(c);
@@ -146,7 +146,7 @@ cluster_elect(struct cluster *k, rk_id id)
 struct id_set
 cluster_set(unsigned int digits)
 {
-	struct id_set set = {.count = 0};
+	struct id_set set = {};
 
 	for (; digits > 0; digits /= 10)
 		id_set_add(&set, digits % 10);

@@ -87,7 +87,7 @@ fake_header(const struct fake_request *r, const char *name, char *value,
 	size_t len = strlen(name);
 	int count;
 
-	while (line != NULL && line[2] != '\0') {
+	while (line != nullptr && line[2] != '\0') {
 		line += 2;
 		if (strncasecmp(line, name, len) == 0 && line[len] == ':') {
 			line += len + 1;
@@ -120,13 +120,13 @@ request_parse(struct bytes *in, struct fake_request *r)
 	bytes_append_char(in, '\0');
 	in->len--;
 	end = strstr((char *)in->data, "\r\n\r\n");
-	if (end == NULL)
+	if (end == nullptr)
 		return 0;
 	head_len = (size_t)(end + 4 - (char *)in->data);
 	end[2] = '\0'; /* Put back below. */
 	r->head = (char *)in->data;
 	body_len = fake_header(r, "Content-Length", value, sizeof value)
-			   ? strtoul(value, NULL, 10)
+			   ? strtoul(value, nullptr, 10)
 			   : 0;
 	if (in->len < head_len + body_len) {
 		end[2] = '\r';
@@ -153,7 +153,7 @@ static bool
 connection_serve(struct fake_server *s, struct connection *c)
 {
 	struct fake_request r = {.fd = c->fd};
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 	enum fake_action action = FAKE_HANG;
 	size_t len;
 	ssize_t n;
@@ -197,7 +197,7 @@ serve(void *user)
 				(struct pollfd){s->open[i].fd, POLLIN, 0};
 		poll(polls, s->open_count + 2, -1);
 		if (polls[0].revents != 0)
-			return NULL;
+			return nullptr;
 		for (i = s->open_count; i-- > 0;) {
 			if (polls[i + 2].revents != 0 &&
 			    !connection_serve(s, &s->open[i]))
@@ -205,7 +205,7 @@ serve(void *user)
 		}
 		if (polls[1].revents != 0 && s->open_count < CONNECTIONS) {
 			s->open[s->open_count++] = (struct connection){
-				.fd = accept(s->listen_fd, NULL, NULL)};
+				.fd = accept(s->listen_fd, nullptr, nullptr)};
 			s->connections++;
 		}
 	}
@@ -227,7 +227,7 @@ fake_server_start(enum fake_action (*handle)(void *user,
 	assert(rc == 0);
 	rc = pipe(s->stop_fds);
 	assert(rc == 0);
-	rc = pthread_create(&s->thread, NULL, serve, s);
+	rc = pthread_create(&s->thread, nullptr, serve, s);
 	assert(rc == 0);
 	return s;
 }
@@ -236,7 +236,7 @@ void
 fake_server_stop(struct fake_server *s)
 {
 	close(s->stop_fds[1]);
-	pthread_join(s->thread, NULL);
+	pthread_join(s->thread, nullptr);
 	while (s->open_count > 0)
 		connection_drop(s, s->open_count - 1);
 	close(s->stop_fds[0]);

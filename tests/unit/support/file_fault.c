@@ -21,7 +21,7 @@ fault_arm(uint64_t fail_at, enum rk_code code)
 void
 fault_disarm(void)
 {
-	fault = (struct file_fault){0};
+	fault = (struct file_fault){};
 }
 
 int
@@ -122,7 +122,7 @@ __wrap_file_sync_dir(const char *path, struct rk_error *err)
 {
 	if (fault_is_now())
 		return fault_report(err, hard(fault.code));
-	fault.syncs += fault.dir != NULL && strcmp(path, fault.dir) == 0;
+	fault.syncs += fault.dir != nullptr && strcmp(path, fault.dir) == 0;
 	return __real_file_sync_dir(path, err);
 }
 
@@ -135,9 +135,9 @@ __wrap_file_list(const char *path, char ***names, size_t *count,
 		 struct rk_error *err)
 {
 	fault.lists++;
-	if (fault.before_list != NULL)
+	if (fault.before_list != nullptr)
 		fault.before_list(fault.context);
-	*names = NULL;
+	*names = nullptr;
 	*count = 0;
 	if (fault_is_now())
 		return fault_report(err, hard(fault.code));

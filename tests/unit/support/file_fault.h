@@ -19,12 +19,12 @@ struct file_fault {
 	bool numbered;   /* No two failures say the same. */
 	uint64_t drops;  /* Files synced and dropped from the cache. */
 	uint64_t lists;  /* Directories listed. */
-	const char *dir; /* Of this one, or NULL, syncs that succeed count. */
+	const char *dir; /* Of this one, or null, syncs that succeed count. */
 	uint64_t syncs;
 	/* Eight bytes of a file which the next read of them finds zero, as if a
 	 * writer beside it were not done; 0: none. */
 	uint64_t unwritten;
-	/* What happens just before a directory is listed, or NULL. */
+	/* What happens just before a directory is listed, or null. */
 	void (*before_list)(void *context);
 	void *context;
 };

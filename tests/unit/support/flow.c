@@ -108,6 +108,6 @@ flow_compact(struct flow *f, rk_index to)
 void
 flow_grow(struct flow *f, uint64_t count)
 {
-	ledger_append(&f->ledger, 1, count, NULL);
+	ledger_append(&f->ledger, 1, count, nullptr);
 	flow_step(f, (struct stream_event){.type = STREAM_EV_REPLICATE});
 }

@@ -24,7 +24,7 @@ void
 http_echo(struct inbound_request *r)
 {
 	struct slice body = inbound_body(r);
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 
 	bytes_append_text(&out, method_name[inbound_method(r)]);
 	bytes_append_char(&out, ' ');
@@ -40,7 +40,7 @@ void
 http_answer(struct http *h, size_t i)
 {
 	http_echo(h->held[i]);
-	h->held[i] = NULL;
+	h->held[i] = nullptr;
 }
 
 static void
@@ -49,7 +49,7 @@ on_request(void *context, struct inbound_request *r)
 	struct http *h = context;
 
 	h->handled++;
-	if (h->handle != NULL) {
+	if (h->handle != nullptr) {
 		h->handle(h, r);
 	} else if (h->holds) {
 		assert_true(h->held_count < HTTP_HELD_MAX);
@@ -102,7 +102,7 @@ void
 http_close(struct http *h)
 {
 	inbound_close(h->in);
-	h->in = NULL;
+	h->in = nullptr;
 }
 
 int
@@ -165,7 +165,7 @@ http_hang_up(struct http_client *c)
 		close(c->fd);
 	c->fd = -1;
 	tls_client_free(c->tls);
-	c->tls = NULL;
+	c->tls = nullptr;
 	bytes_close(&c->got);
 }
 
@@ -196,7 +196,7 @@ void
 http_read(struct http_client *c)
 {
 	uint8_t *to = bytes_reserve(&c->got, READ_BYTES + 1);
-	ssize_t len = c->tls != NULL
+	ssize_t len = c->tls != nullptr
 			      ? tls_client_recv(c->tls, to, READ_BYTES)
 			      : recv(c->fd, to, READ_BYTES, MSG_DONTWAIT);
 
@@ -213,7 +213,7 @@ http_step(struct http *h, struct http_client *c)
 {
 	struct pollfd fds[2] = {
 		{.fd = inbound_fd(h->in), .events = POLLIN},
-		{.fd = c != NULL && !c->is_closed ? c->fd : -1,
+		{.fd = c != nullptr && !c->is_closed ? c->fd : -1,
 		 .events = POLLIN},
 	};
 	int wait_ms = inbound_timeout_ms(h->in);
@@ -224,7 +224,7 @@ http_step(struct http *h, struct http_client *c)
 	/* No more often than a member does. */
 	if (fds[0].revents != 0 || inbound_timeout_ms(h->in) == 0)
 		inbound_run(h->in);
-	if (c != NULL && !c->is_closed)
+	if (c != nullptr && !c->is_closed)
 		http_read(c);
 }
 
@@ -240,7 +240,7 @@ http_run_for(struct http *h, struct http_client *c, uint64_t ms)
 void
 http_put_large(struct http *h, struct http_client *c, size_t len, bool chunked)
 {
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	uint8_t piece[10000];
 	size_t at, n, i;
 
@@ -313,7 +313,7 @@ http_count(const struct http_client *c, const char *text)
 	const uint8_t *hit;
 	unsigned count = 0;
 
-	while (left > 0 && (hit = memmem(p, left, text, len)) != NULL) {
+	while (left > 0 && (hit = memmem(p, left, text, len)) != nullptr) {
 		count++;
 		left -= (size_t)(hit - p) + len;
 		p = hit + len;
@@ -324,7 +324,7 @@ http_count(const struct http_client *c, const char *text)
 const char *
 http_text(const struct http_client *c)
 {
-	return c->got.data != NULL ? (const char *)c->got.data : "";
+	return c->got.data != nullptr ? (const char *)c->got.data : "";
 }
 
 int
@@ -334,5 +334,5 @@ http_status(const struct http_client *c)
 
 	if (strncmp(text, "HTTP/1.1 ", 9) != 0)
 		return 0;
-	return (int)strtol(text + 9, NULL, 10);
+	return (int)strtol(text + 9, nullptr, 10);
 }

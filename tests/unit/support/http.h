@@ -6,8 +6,6 @@
 #ifndef UNIT_HTTP_H
 #define UNIT_HTTP_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 #include "net/http/inbound.h"
 #include "tls_client.h"
@@ -23,13 +21,13 @@ struct http {
 	struct inbound_settings settings; /* Changed before http_open(). */
 	struct inbound *in;
 	size_t body_limit;
-	/* What a client needs. NULL: it must be a member. */
+	/* What a client needs. Null: it must be a member. */
 	enum who_scope (*scope)(void *context, enum inbound_method method,
 				const char *path);
 	bool holds; /* Requests are kept in `held` instead of answered. */
 	struct inbound_request *held[HTTP_HELD_MAX];
 	size_t held_count;
-	/* Called instead, if not NULL. */
+	/* Called instead, if not null. */
 	void (*handle)(struct http *h, struct inbound_request *r);
 	unsigned handled;
 	void *user;
@@ -37,7 +35,7 @@ struct http {
 
 struct http_client {
 	int fd;
-	struct tls_client *tls; /* NULL: clear text. */
+	struct tls_client *tls; /* Null: clear text. */
 	struct bytes got;       /* All that came; NUL behind it. */
 	bool is_closed;         /* By the server, */
 	bool is_reset;          /* and not in the orderly way. */
@@ -73,7 +71,7 @@ void http_put_large(struct http *h, struct http_client *c, size_t len,
 
 void http_read(struct http_client *c); /* What has come, without waiting. */
 
-/* One round: the server runs, the client (may be NULL) reads. */
+/* One round: the server runs, the client (may be null) reads. */
 void http_step(struct http *h, struct http_client *c);
 void http_run_for(struct http *h, struct http_client *c, uint64_t ms);
 

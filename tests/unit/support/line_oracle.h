@@ -9,7 +9,7 @@
 
 /* Why the line, which line_scan() accepted, is not what it should be: encoded
  * again it must give the same bytes, and jansson must read the same fields.
- * NULL if all is well. Static. */
+ * Null if all is well. Static. */
 const char *line_oracle_complaint(const void *text, const struct line *line);
 
 #endif /* UNIT_LINE_ORACLE_H */

@@ -268,7 +268,7 @@ lone_sent(const struct lone *l, enum message_type type, rk_id to)
 		if (l->effects.send[i - 1].message.type == type &&
 		    l->effects.send[i - 1].message.to == to)
 			return &l->effects.send[i - 1];
-	return NULL;
+	return nullptr;
 }
 
 void

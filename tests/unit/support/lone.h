@@ -74,7 +74,7 @@ void lone_lead_on(struct lone *l);
 /* Answer the newest append to `from` with all that it asked. */
 void lone_ack(struct lone *l, rk_id from);
 
-/* The last message of `type` to `to` in the last step; NULL: none. */
+/* The last message of `type` to `to` in the last step; null: none. */
 const struct effect_send *lone_sent(const struct lone *l,
 				    enum message_type type, rk_id to);
 

@@ -18,7 +18,7 @@ member_init(struct member *m)
 				  .cluster = "00000000005c1e00",
 				  .node = 1};
 	struct log_recovered recovered;
-	struct log_end none = {.index = 0};
+	struct log_end none = {};
 	struct rk_error err;
 	bool created;
 	int lock_fd;
@@ -41,9 +41,9 @@ member_close_files(struct member *m)
 	log_close(m->log);
 	log_map_free(m->map);
 	machine_free(m->machine);
-	m->log = NULL;
-	m->map = NULL;
-	m->machine = NULL;
+	m->log = nullptr;
+	m->map = nullptr;
+	m->machine = nullptr;
 }
 
 void
@@ -65,7 +65,7 @@ member_append(struct member *m, const struct bytes *lines, uint64_t count,
 		.count = count,
 		.lines = {lines->data, lines->len},
 	};
-	struct log_placement placement = {.count = 0};
+	struct log_placement placement = {};
 	struct rk_error err;
 
 	assert_int_equal(log_write(m->log, &op, 1, &placement, &err), RK_OK);
@@ -78,7 +78,7 @@ member_append(struct member *m, const struct bytes *lines, uint64_t count,
 void
 member_append_some(struct member *m, uint64_t count, rk_index commit)
 {
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 
 	sample_lines(&lines, m->last + 1, m->last + 1 + count);
 	member_append(m, &lines, count, commit);
@@ -95,7 +95,7 @@ member_apply(struct member *m, rk_index last)
 	rk_index applied;
 	size_t len = 0;
 
-	if (m->machine == NULL)
+	if (m->machine == nullptr)
 		assert_int_equal(sample_machine_open(&start, &m->machine, &err),
 				 RK_OK);
 	applied = machine_applied(m->machine);
@@ -111,7 +111,7 @@ member_apply(struct member *m, rk_index last)
 	} while (line.index < last);
 	text.len = len;
 	assert_int_equal(
-		machine_apply(m->machine, text, last - applied, NULL, &err),
+		machine_apply(m->machine, text, last - applied, nullptr, &err),
 		RK_OK);
 	assert_int_equal(history_flush(machine_history(m->machine), &err),
 			 RK_OK);
@@ -129,7 +129,7 @@ member_snapshot(struct member *m, rk_term term)
 		.time_ms = 1000,
 	};
 	struct configuration *c = &h.meta.configuration.configuration;
-	struct addresses a = {.count = 0};
+	struct addresses a = {};
 	struct history_files parts;
 	struct rk_error err;
 
@@ -149,7 +149,7 @@ member_snapshot(struct member *m, rk_term term)
 void
 member_save(struct member *m, const char *path)
 {
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 	struct snapshot_source *source;
 	struct snapshot_header h;
 	struct rk_error err;

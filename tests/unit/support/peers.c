@@ -18,7 +18,7 @@ const struct peer_identity peers_two = {
 	.incarnation = "00000000000000a2",
 	.id = 2,
 };
-const struct slice peers_nothing = {NULL, 0};
+const struct slice peers_nothing = {nullptr, 0};
 
 const struct term_run peers_runs[2] = {{6, 1}, {7, 3}};
 
@@ -37,7 +37,7 @@ struct bytes
 peers_encode(const struct peer_identity *from, const struct message *m,
 	     struct slice lines)
 {
-	struct bytes body = {.data = NULL};
+	struct bytes body = {};
 
 	peer_encode(&body, from, m, lines);
 	bytes_append(&body, lines.data, lines.len);
@@ -121,7 +121,7 @@ struct bytes
 peers_sample(enum message_type type)
 {
 	struct message m = peers_message(type);
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	struct bytes body;
 
 	if (type == MESSAGE_APPEND)
@@ -168,14 +168,14 @@ peers_header_length(const struct bytes *body)
 {
 	const uint8_t *end = memchr(body->data, '\n', body->len);
 
-	return end != NULL ? (size_t)(end - body->data) + 1 : body->len;
+	return end != nullptr ? (size_t)(end - body->data) + 1 : body->len;
 }
 
 json_t *
 peers_header(const struct bytes *body)
 {
 	json_t *header = json_loadb((const char *)body->data,
-				    peers_header_length(body), 0, NULL);
+				    peers_header_length(body), 0, nullptr);
 
 	assert_non_null(header);
 	return header;
@@ -186,20 +186,20 @@ peers_with_field(const struct bytes *body, const char *name, const char *text)
 {
 	static const char mark[] = "\"(here)\"";
 	json_t *header = peers_header(body);
-	struct bytes json = {.data = NULL};
-	struct bytes out = {.data = NULL};
+	struct bytes json = {};
+	struct bytes out = {};
 	const uint8_t *at;
 	size_t start;
 
-	if (text == NULL)
+	if (text == nullptr)
 		json_object_del(header, name);
 	else
 		json_object_set_new(header, name, json_string("(here)"));
 	json_write_steal(&json, header);
 	at = memmem(json.data, json.len, mark, strlen(mark));
-	start = at != NULL ? (size_t)(at - json.data) : json.len;
+	start = at != nullptr ? (size_t)(at - json.data) : json.len;
 	bytes_append(&out, json.data, start);
-	if (at != NULL) {
+	if (at != nullptr) {
 		bytes_append_text(&out, text);
 		start += strlen(mark);
 		bytes_append(&out, json.data + start, json.len - start);

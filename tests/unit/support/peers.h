@@ -45,7 +45,7 @@ json_t *peers_header(const struct bytes *body);
 size_t peers_header_length(const struct bytes *body);
 
 /* The message with the field `name` replaced by this JSON text, or without it
- * if that is NULL; and what comes of decoding it. */
+ * if that is null; and what comes of decoding it. */
 struct bytes peers_with_field(const struct bytes *body, const char *name,
 			      const char *text);
 enum rk_code peers_decode_with(const struct bytes *body, enum message_type type,

@@ -46,7 +46,7 @@ apply(struct fixture *f, const char *const *lines)
 	struct rk_entry entries[512] = {{.index = 0}};
 	size_t count = 0;
 
-	for (; lines[count] != NULL; count++) {
+	for (; lines[count] != nullptr; count++) {
 		assert_true(count < LEN(entries));
 		entries[count].index = count + 1;
 		entries[count].data = lines[count];
@@ -74,7 +74,7 @@ assert_reply(const struct fixture *f, size_t i, const char *expected)
 void
 assert_answer(struct fixture *f, const char *line, const char *expected)
 {
-	if (apply(f, (const char *[]){line, NULL}) != RK_OK)
+	if (apply(f, (const char *[]){line, nullptr}) != RK_OK)
 		fail_msg("%s: %s", line, f->err.text);
 	assert_reply(f, 0, expected);
 }
@@ -83,9 +83,9 @@ void
 assert_failure(struct fixture *f, const char *line, const char *why)
 {
 	if (f->machine->begin(f->machine->user, &f->err) == RK_OK &&
-	    apply(f, (const char *[]){line, NULL}) == RK_OK)
+	    apply(f, (const char *[]){line, nullptr}) == RK_OK)
 		fail_msg("%s: did not fail", line);
-	if (strstr(f->err.text, why) == NULL)
+	if (strstr(f->err.text, why) == nullptr)
 		fail_msg("not `%s' but: %s", why, f->err.text);
 }
 
@@ -97,7 +97,7 @@ shell(char **words, const char *text)
 	words[0] = sh;
 	words[1] = option;
 	words[2] = (char *)(uintptr_t)text;
-	words[3] = NULL;
+	words[3] = nullptr;
 	return (struct rk_program){.command = words};
 }
 

@@ -31,7 +31,7 @@ void close_fixture(struct fixture *f);
 
 void begin(struct fixture *f);
 
-/* Apply lines, which end with a NULL; the answers are those of these alone. */
+/* Apply lines, which end with a null; the answers are those of these alone. */
 enum rk_code apply(struct fixture *f, const char *const *lines);
 void assert_reply(const struct fixture *f, size_t i, const char *expected);
 

@@ -3,7 +3,6 @@
 #include "quick_clock.h"
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Atomic, as the janitor's thread also reads the clock. */

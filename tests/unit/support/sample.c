@@ -18,7 +18,7 @@
 char *
 sample_path(const char *dir, const char *name)
 {
-	struct bytes path = {.data = NULL};
+	struct bytes path = {};
 
 	bytes_printf(&path, "%s/%s", dir, name);
 	bytes_append_char(&path, '\0');
@@ -29,16 +29,16 @@ char *
 sample_dir(void)
 {
 	const char *base = getenv("TMPDIR");
-	struct bytes path = {.data = NULL};
+	struct bytes path = {};
 	char *made;
 	int i;
 
-	bytes_printf(&path, "%s/unit-", base != NULL ? base : "/tmp");
+	bytes_printf(&path, "%s/unit-", base != nullptr ? base : "/tmp");
 	for (i = 0; i < 6; i++)
 		bytes_append_char(&path, 'X'); /* mkdtemp() fills them in. */
 	bytes_append_char(&path, '\0');
 	made = mkdtemp((char *)path.data);
-	assert(made != NULL);
+	assert(made != nullptr);
 	return made;
 }
 
@@ -91,14 +91,14 @@ sample_lines(struct bytes *out, rk_index from, rk_index to)
 
 	for (; from < to; from++) {
 		snprintf(data, sizeof data, "%" PRIu64, from);
-		sample_line(out, from, NULL, 0, data);
+		sample_line(out, from, nullptr, 0, data);
 	}
 }
 
 struct bytes
 sample_read(const char *path)
 {
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
 	ssize_t got;
 
@@ -128,7 +128,7 @@ open_history(const char *dir, const char *from, struct sums *sums,
 	     bool has_sums, rk_index last, struct history **h,
 	     struct rk_error *err)
 {
-	struct history_files parts = {.count = 0};
+	struct history_files parts = {};
 	enum rk_code rc = history_files_renew(dir, from, &parts, err);
 
 	assert(rc == RK_OK);
@@ -142,7 +142,7 @@ sample_history_open(const char *dir, const char *from, uint64_t bytes,
 		    uint32_t crc, rk_index last, struct history **h,
 		    struct rk_error *err)
 {
-	struct sums sums = {0};
+	struct sums sums = {};
 
 	sums_skip(&sums, bytes, crc);
 	return open_history(dir, from, &sums, false, last, h, err);
@@ -187,7 +187,7 @@ sample_history(struct history *h)
 struct history_files
 sample_parts(const char *path)
 {
-	struct history_files parts = {.count = 0};
+	struct history_files parts = {};
 	int fd = open(path, O_RDWR | O_CLOEXEC);
 
 	assert(fd >= 0);
@@ -198,7 +198,7 @@ sample_parts(const char *path)
 struct history_files
 sample_all_parts(const struct history *h)
 {
-	struct history_files parts = {.count = 0};
+	struct history_files parts = {};
 	bool is_copied = history_copy_parts(h, 0, UINT64_MAX, &parts);
 
 	assert(is_copied);
@@ -217,7 +217,7 @@ sample_read_back(struct history *h)
 	while (damaged == 0 && history_to_read(h) > 0) {
 		piece = history_piece(h, history_read_to(h));
 		if (history_read_back(&parts, &piece, history_written(h), true,
-				      &times, NULL))
+				      &times, nullptr))
 			history_note_read(h, &piece, times);
 		else
 			damaged = piece.to;

@@ -17,7 +17,7 @@ void sample_tree_remove(const char *path);
 /* `dir/name`, to be freed with mem_free(). */
 char *sample_path(const char *dir, const char *name);
 
-/* Append the canonical line of a data entry in term 1; `session` may be NULL.
+/* Append the canonical line of a data entry in term 1; `session` may be null.
  */
 void sample_line(struct bytes *out, rk_index index, const char *session,
 		 uint64_t seq, const char *data);
@@ -30,7 +30,7 @@ struct bytes sample_read(const char *path);
 void sample_write(const char *path, const void *data, size_t len);
 
 /* Open the history of the data directory `dir` as a start does: an empty one if
- * `from` is NULL, else the first `bytes` of that payload, which are read. */
+ * `from` is null, else the first `bytes` of that payload, which are read. */
 enum rk_code sample_history_open(const char *dir, const char *from,
 				 uint64_t bytes, uint32_t crc, rk_index last,
 				 struct history **h, struct rk_error *err);

@@ -15,7 +15,8 @@ uint64_t
 unit_seed(void)
 {
 	const char *text = getenv("SEED");
-	uint64_t seed = text != NULL ? strtoull(text, NULL, 0) : prng_entropy();
+	uint64_t seed =
+		text != nullptr ? strtoull(text, nullptr, 0) : prng_entropy();
 
 	printf("# SEED=%" PRIu64 "\n", seed);
 	fflush(stdout);

@@ -30,7 +30,7 @@ store_init(struct store_fixture *f)
 		 "%s/rk-store-XX"
 		 "XX"
 		 "XX",
-		 tmp != NULL && strlen(tmp) < 80 ? tmp : "/tmp");
+		 tmp != nullptr && strlen(tmp) < 80 ? tmp : "/tmp");
 	assert_non_null(mkdtemp(f->dir));
 }
 
@@ -72,7 +72,7 @@ store_renew(struct store_fixture *f)
 	store_close_log(f);
 	store_remove_dir(f->dir);
 	assert_int_equal(mkdir(f->dir, 0700), 0);
-	f->snapshot = (struct log_end){0};
+	f->snapshot = (struct log_end){};
 }
 
 enum rk_code
@@ -83,9 +83,9 @@ store_open_log(struct store_fixture *f)
 	rc = log_open(f->dir, &f->id, &f->options, f->snapshot, &f->log,
 		      &f->map, &f->recovered, &f->err);
 	if (rc != RK_OK) {
-		f->log = NULL;
-		f->map = NULL;
-		f->recovered = (struct log_recovered){0};
+		f->log = nullptr;
+		f->map = nullptr;
+		f->recovered = (struct log_recovered){};
 		return rc;
 	}
 	f->last = f->recovered.compacted.index + f->recovered.count;
@@ -98,8 +98,8 @@ store_close_log(struct store_fixture *f)
 	log_close(f->log);
 	log_map_free(f->map);
 	log_recovered_close(&f->recovered);
-	f->log = NULL;
-	f->map = NULL;
+	f->log = nullptr;
+	f->map = nullptr;
 }
 
 void
@@ -148,7 +148,7 @@ store_line(struct bytes *out, rk_index index, rk_term term, size_t size)
 enum rk_code
 store_write(struct store_fixture *f, const struct log_op *op)
 {
-	struct log_placement placement = {0};
+	struct log_placement placement = {};
 	struct log_op known = *op;
 	enum rk_code rc;
 
@@ -169,7 +169,7 @@ enum rk_code
 store_append(struct store_fixture *f, rk_term term, uint64_t count, size_t size)
 {
 	struct log_op op = {.first = f->last + 1, .count = count};
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	enum rk_code rc;
 	uint64_t i;
 
@@ -185,8 +185,8 @@ void
 store_expect(struct store_fixture *f, rk_index from, rk_index to, rk_term term,
 	     size_t size)
 {
-	struct bytes want = {0};
-	struct bytes got = {0};
+	struct bytes want = {};
+	struct bytes got = {};
 	rk_index end = from;
 	rk_index i;
 
@@ -281,7 +281,7 @@ store_write_file(const char *path, const struct bytes *data)
 void
 store_forget_begun(const struct store_fixture *f)
 {
-	const struct bytes nothing = {.data = NULL};
+	const struct bytes nothing = {};
 	char path[256];
 
 	snprintf(path, sizeof path, "%s/log.begun", f->dir);
@@ -312,7 +312,7 @@ for_each(const char *from, const char *to,
 	DIR *dir = opendir(from);
 
 	assert_non_null(dir);
-	while ((entry = readdir(dir)) != NULL) {
+	while ((entry = readdir(dir)) != nullptr) {
 		if (strcmp(entry->d_name, ".") == 0 ||
 		    strcmp(entry->d_name, "..") == 0)
 			continue;
@@ -334,7 +334,7 @@ is_dir(const char *path)
 static void
 copy_one(const char *from, const char *to)
 {
-	struct bytes data = {0};
+	struct bytes data = {};
 
 	if (is_dir(from)) {
 		store_copy_dir(from, to);

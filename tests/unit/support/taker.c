@@ -29,7 +29,7 @@ struct inbound_counts
 __wrap_inbound_counts(const struct inbound *in)
 {
 	(void)in;
-	return (struct inbound_counts){.slow_body_ms = 0};
+	return (struct inbound_counts){};
 }
 
 void
@@ -88,7 +88,7 @@ taker_start(struct taker *f)
 				     .event_fd = f->event_fd};
 	struct rk_error err = {.text = ""};
 
-	f->node = NULL; /* If this fails, the teardown has none to close. */
+	f->node = nullptr; /* If this fails, the teardown has none to close. */
 	if (server_open(&start, &f->node, &err))
 		fail_msg("%s", err.text);
 }
@@ -99,7 +99,7 @@ taker_setup(void **state)
 	struct taker *f = mem_alloc(1, sizeof *f);
 	struct rk_error err;
 
-	taker_said = (struct taker_said){0};
+	taker_said = (struct taker_said){};
 	f->dir = sample_dir();
 	f->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	f->settings = rk_settings_new();
@@ -184,7 +184,7 @@ taker_rest(uint64_t until_ms)
 	const struct timespec moment = {.tv_nsec = 1000000};
 
 	assert_true(clock_now_ms() < until_ms);
-	nanosleep(&moment, NULL);
+	nanosleep(&moment, nullptr);
 }
 
 void
@@ -246,7 +246,7 @@ taker_spoil(const struct sent *s, size_t at)
 {
 	struct sent bad = *s;
 
-	bad.bytes = (struct bytes){.data = NULL};
+	bad.bytes = (struct bytes){};
 	bytes_append(&bad.bytes, s->bytes.data, s->bytes.len);
 	bad.bytes.data[at] ^= 1;
 	return bad;

@@ -91,7 +91,7 @@ void taker_answered(uint64_t offset);
 void taker_installed(const struct taker *f, const struct sent *s);
 
 /* What is wrong with it: it has failed, or its history or a snapshot on its
- * disk is not what the source has applied; NULL: nothing is. */
+ * disk is not what the source has applied; null: nothing is. */
 const char *taker_complaint(const struct taker *f);
 
 #endif /* UNIT_TAKER_H */

@@ -27,7 +27,7 @@ history_is_log(const struct taker *f)
 {
 	struct history *h = machine_history(f->node->machine);
 	rk_index last = history_last(h);
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	struct rk_error err;
 	rk_index end;
 	bool same;
@@ -45,8 +45,8 @@ static bool
 snapshot_is_log(const struct taker *f, struct log_end last)
 {
 	char *path = mem_strdup(snapshot_data_path(f->dir, last).text);
-	struct snapshot_header h = {.bytes = 0};
-	struct bytes text = {.data = NULL};
+	struct snapshot_header h = {};
+	struct bytes text = {};
 	struct rk_error err;
 	enum rk_code data_rc = file_read_whole(path, SIZE_MAX, &text, &err);
 	enum rk_code rc = snapshot_read_header(f->dir, last, &h, &err);
@@ -64,7 +64,7 @@ const char *
 taker_complaint(const struct taker *f)
 {
 	char *snapshots = mem_strdup(snapshot_dir_path(f->dir).text);
-	const char *complaint = NULL;
+	const char *complaint = nullptr;
 	struct log_end last;
 	struct rk_error err;
 	char **names;

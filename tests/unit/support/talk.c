@@ -35,7 +35,7 @@ talk_serve(struct talk *t, struct trust *trust)
 void
 talk_begin(struct talk *t, enum inbound_clear_text clear_text)
 {
-	*t = (struct talk){.done = false};
+	*t = (struct talk){};
 	certs_make(&t->certs);
 	http_init(&t->http);
 	t->http.settings.clear_text = clear_text;
@@ -60,7 +60,7 @@ talk_be(struct talk *t, const char *name)
 
 	outbound_close(t->out);
 	assert_int_equal(outbound_open(&t->out, &err), RK_OK);
-	if (name == NULL)
+	if (name == nullptr)
 		return;
 	files = certs_files(&t->certs, name);
 	outbound_use_tls(t->out, &files, false);
@@ -78,7 +78,7 @@ on_done(void *user, struct outbound_call *call,
 	bytes_append(&t->body, reply->body.data, reply->body.len);
 	bytes_append_char(&t->body, '\0');
 	snprintf(t->why, sizeof t->why, "%s",
-		 reply->why != NULL ? reply->why : "");
+		 reply->why != nullptr ? reply->why : "");
 	t->done = true;
 	t->ended++;
 	t->good += reply->outcome == OUTBOUND_OK && reply->status == 200;
@@ -108,7 +108,7 @@ talk_await(struct talk *t)
 {
 	t->done = false;
 	while (!t->done) {
-		http_step(&t->http, NULL);
+		http_step(&t->http, nullptr);
 		outbound_run(t->out);
 		t->steps++;
 	}
@@ -125,11 +125,11 @@ talk_ask_with(struct talk *t, const char *path, struct slice body, bool is_peer)
 int
 talk_ask(struct talk *t, const char *path)
 {
-	return talk_ask_with(t, path, (struct slice){NULL, 0}, false);
+	return talk_ask_with(t, path, (struct slice){nullptr, 0}, false);
 }
 
 bool
 talk_says(const struct talk *t, const char *text)
 {
-	return strstr((const char *)t->body.data, text) != NULL;
+	return strstr((const char *)t->body.data, text) != nullptr;
 }

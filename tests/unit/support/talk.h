@@ -15,7 +15,7 @@ struct talk {
 	struct http http;
 	struct outbound *out;
 	char url[64];
-	const char *headers[3]; /* Of each request, and NULL. */
+	const char *headers[3]; /* Of each request, and null. */
 	struct outbound_reply reply;
 	struct bytes body;
 	char why[128];
@@ -30,10 +30,10 @@ struct talk {
 void talk_begin(struct talk *t, enum inbound_clear_text clear_text);
 void talk_end(struct talk *t);
 
-/* Open the server with other certificates; NULL: without TLS. */
+/* Open the server with other certificates; null: without TLS. */
 void talk_serve(struct talk *t, struct trust *trust);
 
-/* Go on as the client whose directory this is; NULL: in clear text. */
+/* Go on as the client whose directory this is; null: in clear text. */
 void talk_be(struct talk *t, const char *name);
 
 void talk_start(struct talk *t, const char *path, struct slice body,

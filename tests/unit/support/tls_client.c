@@ -58,7 +58,7 @@ tls_client_new(int fd)
 void
 tls_client_free(struct tls_client *c)
 {
-	if (c == NULL)
+	if (c == nullptr)
 		return;
 	gnutls_deinit(c->session);
 	gnutls_certificate_free_credentials(c->nobody);

@@ -9,7 +9,7 @@
 struct tls_client;
 
 struct tls_client *tls_client_new(int fd);
-void tls_client_free(struct tls_client *c); /* Not the socket. NULL is fine. */
+void tls_client_free(struct tls_client *c); /* Not the socket. Null is fine. */
 
 /* As send(2) and recv(2). Both go on with the handshake, and fail with EAGAIN
  * until it is complete. */

@@ -2,7 +2,6 @@
 
 #include "unit.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include "base/prng.h"
@@ -17,14 +16,14 @@ unit_run(const char *group, const struct CMUnitTest *tests, size_t count)
 {
 	const char *sample = getenv("SAMPLE");
 
-	is_sampled = sample != NULL && sample[0] != '\0';
+	is_sampled = sample != nullptr && sample[0] != '\0';
 	if (is_sampled)
-		prng_init(&sampling, strtoull(sample, NULL, 10));
+		prng_init(&sampling, strtoull(sample, nullptr, 10));
 	cmocka_set_message_output(CM_OUTPUT_TAP);
 	cmocka_set_test_filter(getenv("ONLY"));
 	cmocka_set_skip_filter(getenv("EXCEPT"));
 	/* The macro counts an array, and here is a pointer. */
-	return _cmocka_run_group_tests(group, tests, count, NULL, NULL);
+	return _cmocka_run_group_tests(group, tests, count, nullptr, nullptr);
 }
 
 size_t

@@ -44,12 +44,12 @@ struct fixture {
 static const struct group {
 	const char *name, *key;
 } groups[] = {
-	{"m", NULL},         {"m", "*"},           {"m", "mail"},
+	{"m", nullptr},      {"m", "*"},           {"m", "mail"},
 	{"m", "mail*"},      {"m", "mail/*"},      {"m", "mail/1*"},
 	{"m", "mail/17"},    {"m", "m*"},          {"m", "m/failed/*"},
 	{"x", "m/failed/*"}, {"m/failed", "m/*"},  {"m", "@each/*"},
 	{"m", "say \"\\*"},  {"m", "nothing"},     {"m/failed/a", "m/failed/*"},
-	{"mail", NULL},      {"m", "m/failed/1*"},
+	{"mail", nullptr},   {"m", "m/failed/1*"},
 };
 
 static int
@@ -95,7 +95,7 @@ add_copy(struct fixture *f, struct known *k, struct bytes *lines)
 {
 	struct rk_entry entry = {
 		.term = 1, .type = RK_ENTRY_DATA, .data = "x", .len = 1};
-	struct bytes text = {0}, data = {0};
+	struct bytes text = {}, data = {};
 	struct line original;
 
 	k->was = entry.index = pick(f, 200) == 0 ? 1 + pick(f, f->last - 1)
@@ -128,7 +128,7 @@ add_line(struct fixture *f, uint64_t numbers, struct bytes *lines)
 		"mailer",    "m/failed/",    "m/failed/x",
 		"x/failed/", "mail/failed/", "mail/failed/x",
 		"@each/",    "say \"\\",     "m/failed/a/failed/"};
-	static const uint8_t data[DATA_BYTES] = {0};
+	static const uint8_t data[DATA_BYTES] = {};
 	struct known *k = &f->known[++f->last];
 	struct rk_entry entry = {.index = f->last,
 				 .term = 1,
@@ -147,7 +147,7 @@ add_line(struct fixture *f, uint64_t numbers, struct bytes *lines)
 		return;
 	}
 	keyed.key.len = strlen(k->key);
-	k->is_set_aside = regexec(&f->set_aside, k->key, 0, NULL, 0) == 0;
+	k->is_set_aside = regexec(&f->set_aside, k->key, 0, nullptr, 0) == 0;
 	k->is_job = kind > 2 || f->last == 1;
 	entry.seq = !k->is_job && kind == 0 ? f->seq : ++f->seq;
 	if (!k->is_job && kind == 1 && start != 0) {
@@ -166,7 +166,7 @@ add_line(struct fixture *f, uint64_t numbers, struct bytes *lines)
 static void
 append(struct fixture *f, uint64_t count, uint64_t numbers)
 {
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	struct rk_error err;
 	uint64_t i;
 
@@ -174,7 +174,7 @@ append(struct fixture *f, uint64_t count, uint64_t numbers)
 		add_line(f, numbers, &lines);
 	assert_int_equal(machine_apply(f->machine,
 				       (struct slice){lines.data, lines.len},
-				       count, NULL, &err),
+				       count, nullptr, &err),
 			 RK_OK);
 	bytes_close(&lines);
 }
@@ -182,7 +182,7 @@ append(struct fixture *f, uint64_t count, uint64_t numbers)
 static void
 erase(struct fixture *f, rk_index index)
 {
-	struct bytes line = {0};
+	struct bytes line = {};
 	struct rk_error err;
 	struct erased e;
 	uint64_t offset;
@@ -223,15 +223,15 @@ lose_summaries(struct fixture *f)
 static bool
 is_selected(const struct known *k, const struct group *g)
 {
-	const char *key = g->key != NULL ? g->key : "*";
+	const char *key = g->key != nullptr ? g->key : "*";
 	size_t len = strcspn(key, "*"), name = strlen(g->name);
 
 	if (!k->is_job || k->key[0] == '\0')
-		return k->is_job && g->key == NULL;
+		return k->is_job && g->key == nullptr;
 	if (strncmp(k->key, g->name, name) == 0 &&
 	    strncmp(k->key + name, "/failed/", 8) == 0)
 		return false;
-	if (k->is_set_aside && strstr(key, "/failed/") == NULL)
+	if (k->is_set_aside && strstr(key, "/failed/") == nullptr)
 		return false;
 	if (len == 0)
 		return k->key[0] != '@';
@@ -263,8 +263,8 @@ check(struct fixture *f, struct backlog *b, const struct group *g,
 	if (b->count != count || (count > 0 && b->oldest_ms != oldest))
 		fail_msg("-g %s -k %s in [%" PRIu64 ", %" PRIu64 "): %" PRIu64
 			 " from %" PRIu64 ", not %" PRIu64 " from %" PRIu64,
-			 g->name, g->key != NULL ? g->key : "(none)", from, to,
-			 b->count, b->oldest_ms, count, oldest);
+			 g->name, g->key != nullptr ? g->key : "(none)", from,
+			 to, b->count, b->oldest_ms, count, oldest);
 	return steps;
 }
 
@@ -280,7 +280,7 @@ summaries_of_few_and_of_many_keys_count_right(void **state)
 	append(f, ENTRIES / 3, 1000000);
 	for (start = 0; start < 2; start++) {
 		for (i = 0; i < LEN(groups); i++)
-			check(f, &(struct backlog){0}, &groups[i], 1,
+			check(f, &(struct backlog){}, &groups[i], 1,
 			      ENTRIES + 1);
 		lose_summaries(f);
 	}
@@ -290,7 +290,7 @@ static void
 count_follows_appends_erasures_and_forgetting(void **state)
 {
 	struct backlog backlogs[LEN(groups)] = {{0}};
-	rk_index from[LEN(groups)] = {0}, first;
+	rk_index from[LEN(groups)] = {}, first;
 	struct fixture *f = *state;
 	size_t round, i;
 
@@ -311,7 +311,7 @@ count_follows_appends_erasures_and_forgetting(void **state)
 			check(f, &backlogs[i], &groups[i], from[i],
 			      f->last + 1);
 		}
-		check(f, &(struct backlog){0}, &groups[round % LEN(groups)],
+		check(f, &(struct backlog){}, &groups[round % LEN(groups)],
 		      pick(f, f->last), pick(f, f->last + 10));
 	}
 }
@@ -321,7 +321,7 @@ count_takes_a_step_for_each_chunk_and_none_if_repeated(void **state)
 {
 	static const struct group mail = {"m", "mail/*"};
 	struct fixture *f = *state;
-	struct backlog b = {0};
+	struct backlog b = {};
 
 	append(f, ENTRIES, 1000000);
 	assert_in_range(check(f, &b, &mail, 1, ENTRIES + 1), 2,
@@ -337,11 +337,11 @@ count_is_right_without_memory_for_summaries(void **state)
 	append(f, ENTRIES / 3, 1000);
 	lose_summaries(f);
 	history_tally(f->history)->bytes = LIMIT_TALLY_BYTES;
-	check(f, &(struct backlog){0}, &groups[0], 1, ENTRIES);
+	check(f, &(struct backlog){}, &groups[0], 1, ENTRIES);
 	assert_int_equal(history_tally(f->history)->count, 0);
 }
 
-/* Search the whole history; either pattern may be NULL. No entry that matches
+/* Search the whole history; either pattern may be null. No entry that matches
  * may be skipped. Returns how many entries would have to be read. */
 static uint64_t
 search(struct fixture *f, const char *key, const char *by, size_t *bytes)
@@ -353,7 +353,7 @@ search(struct fixture *f, const char *key, const char *by, size_t *bytes)
 	struct rk_error err;
 	uint64_t read = 0;
 
-	if (key != NULL) {
+	if (key != nullptr) {
 		assert_int_equal(key_pattern_read(&pattern, key, &err), RK_OK);
 		s.keys = &pattern;
 	}
@@ -363,7 +363,7 @@ search(struct fixture *f, const char *key, const char *by, size_t *bytes)
 		read += next == at;
 		for (at += next == at; at < next; at++) {
 			k = &f->known[at];
-			if ((key == NULL ||
+			if ((key == nullptr ||
 			     (k->key[0] != '\0' &&
 			      key_pattern_has(&pattern, k->key,
 					      strlen(k->key)))) &&
@@ -392,7 +392,7 @@ is_wanted_copy(const struct known *k, const struct wanted_copies *w)
 	       (k->was <= w->unfiltered_to ||
 		(k->original_ms >= w->times.first_ms &&
 		 k->original_ms <= w->times.last_ms &&
-		 (w->may_want == NULL ||
+		 (w->may_want == nullptr ||
 		  strcmp(w->user, k->original_key) == 0)));
 }
 
@@ -406,7 +406,7 @@ search_copies(struct fixture *f, const char *key, struct wanted_copies wanted)
 	struct rk_error err;
 	uint64_t read = 0;
 
-	if (key != NULL) {
+	if (key != nullptr) {
 		assert_int_equal(key_pattern_read(&pattern, key, &err), RK_OK);
 		s.keys = &pattern;
 	}
@@ -418,7 +418,7 @@ search_copies(struct fixture *f, const char *key, struct wanted_copies wanted)
 			const size_t len = strlen(k->original_key);
 
 			if (is_wanted_copy(k, &wanted) &&
-			    (key == NULL ||
+			    (key == nullptr ||
 			     (len > 0 &&
 			      key_pattern_has(&pattern, k->original_key, len))))
 				fail_msg("the copy %" PRIu64 " was skipped",
@@ -428,14 +428,14 @@ search_copies(struct fixture *f, const char *key, struct wanted_copies wanted)
 	return read;
 }
 
-/* Cut a name to a prefix, or to the user, or leave it. NULL if it is empty. */
+/* Cut a name to a prefix, or to the user, or leave it. Null if it is empty. */
 static const char *
 pick_pattern(struct fixture *f, const char *name, char text[KEY_BYTES + 1])
 {
 	const uint64_t how = pick(f, 3);
 
 	if (name[0] == '\0')
-		return NULL;
+		return nullptr;
 	if (how == 0)
 		snprintf(text, KEY_BYTES + 1, "%.*s*",
 			 (int)pick(f, strlen(name) + 1), name);
@@ -496,8 +496,9 @@ search_skips_no_entry_of_any_type(void **state)
 		if (round % 10 == 1 &&
 		    k >= f->known + history_first(f->history))
 			erase(f, (rk_index)(k - f->known));
-		search(f, round % 3 != 0 ? pick_pattern(f, k->key, key) : NULL,
-		       round % 3 != 1 ? pick_pattern(f, k->by, by) : NULL,
+		search(f,
+		       round % 3 != 0 ? pick_pattern(f, k->key, key) : nullptr,
+		       round % 3 != 1 ? pick_pattern(f, k->by, by) : nullptr,
 		       &bytes);
 		while (k->was == 0 && k < f->known + f->last)
 			k++;
@@ -506,12 +507,12 @@ search_skips_no_entry_of_any_type(void **state)
 				f,
 				round % 2 != 0
 					? pick_pattern(f, k->original_key, key)
-					: NULL,
+					: nullptr,
 				pick_copies(f, k));
 	}
 	assert_in_range(search_copies(f, "nothing", all), 0, 63);
 	all.times.first_ms = ENTRIES;
-	assert_in_range(search_copies(f, NULL, all), 0, 63);
+	assert_in_range(search_copies(f, nullptr, all), 0, 63);
 }
 
 static void
@@ -519,7 +520,7 @@ search_for_no_repeats_skips_only_those(void **state)
 {
 	struct fixture *f = *state;
 	struct search s = {.skips_repeats = true};
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	struct rk_error err;
 	uint64_t read = 0;
 
@@ -532,7 +533,7 @@ search_for_no_repeats_skips_only_those(void **state)
 	}
 	assert_int_equal(machine_apply(f->machine,
 				       (struct slice){lines.data, lines.len},
-				       ENTRIES - 1000, NULL, &err),
+				       ENTRIES - 1000, nullptr, &err),
 			 RK_OK);
 	bytes_close(&lines);
 	s.to = f->last + 1;
@@ -553,13 +554,13 @@ search_reads_nothing_twice_after_a_start(void **state)
 	size_t bytes;
 
 	append(f, ENTRIES, 10);
-	assert_int_equal(search(f, "mail/rare", NULL, &bytes), 0);
+	assert_int_equal(search(f, "mail/rare", nullptr, &bytes), 0);
 	assert_int_equal(bytes, 0);
 	lose_summaries(f);
 	/* A short end gets no summary. */
-	assert_in_range(search(f, NULL, "u", &bytes), 0, 63);
+	assert_in_range(search(f, nullptr, "u", &bytes), 0, 63);
 	assert_true(bytes > 0);
-	assert_in_range(search(f, "rare*", NULL, &bytes), 0, 63);
+	assert_in_range(search(f, "rare*", nullptr, &bytes), 0, 63);
 	assert_int_equal(bytes, 0);
 	assert_true(search(f, "mail/*", "u3", &bytes) > ENTRIES / 2);
 }
@@ -568,9 +569,9 @@ search_reads_nothing_twice_after_a_start(void **state)
 static void
 append_runs(struct fixture *f)
 {
-	static const uint8_t data[DATA_BYTES] = {0};
+	static const uint8_t data[DATA_BYTES] = {};
 	struct rk_entry entry = {.data = data, .len = sizeof data};
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	struct rk_error err;
 
 	for (entry.index = 1; entry.index <= ENTRIES; entry.index++) {
@@ -586,7 +587,7 @@ append_runs(struct fixture *f)
 	assert_true(lines.len > 7 * SUMMARY_BYTES);
 	assert_int_equal(machine_apply(f->machine,
 				       (struct slice){lines.data, lines.len},
-				       ENTRIES, NULL, &err),
+				       ENTRIES, nullptr, &err),
 			 RK_OK);
 	bytes_close(&lines);
 }

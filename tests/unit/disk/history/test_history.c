@@ -25,7 +25,7 @@ open_empty(const char *dir)
 	struct history *h;
 	struct rk_error err;
 
-	assert_int_equal(sample_history_open(dir, NULL, 0, 0, 0, &h, &err),
+	assert_int_equal(sample_history_open(dir, nullptr, 0, 0, 0, &h, &err),
 			 RK_OK);
 	return h;
 }
@@ -43,7 +43,7 @@ static struct history *
 open_with(const char *dir, rk_index from, rk_index to)
 {
 	struct history *h = open_empty(dir);
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 
 	sample_lines(&lines, from, to);
 	append(h, &lines, to - from);
@@ -55,8 +55,8 @@ open_with(const char *dir, rk_index from, rk_index to)
 static void
 reads_as(struct history *h, rk_index from, rk_index to, size_t max)
 {
-	struct bytes got = {.data = NULL};
-	struct bytes want = {.data = NULL};
+	struct bytes got = {};
+	struct bytes want = {};
 	struct rk_error err;
 	rk_index end = from;
 	rk_index at;
@@ -80,7 +80,7 @@ file_is_the_lines_that_were_appended(void **state)
 {
 	char *dir = sample_dir();
 	struct history *h = open_with(dir, 1, 1000);
-	struct bytes want = {.data = NULL};
+	struct bytes want = {};
 	struct bytes file;
 
 	(void)state;
@@ -107,8 +107,8 @@ file_grows_beyond_4_gib(void **state)
 	char *path = sample_path(dir, "history");
 	int fd = open(path, O_RDWR | O_CREAT, 0600);
 	struct history_files parts = {.begin = begin};
-	struct bytes lines = {.data = NULL};
-	struct sums sums = {.bytes = 0};
+	struct bytes lines = {};
+	struct sums sums = {};
 	struct rk_error err;
 	struct history *h;
 	uint64_t offset;
@@ -167,7 +167,7 @@ lines_that_are_held_back_are_read_like_others(void **state)
 {
 	char *dir = sample_dir();
 	struct history *h = open_empty(dir);
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	struct rk_error err;
 	struct prng prng;
 	rk_index last = 0, next, from;
@@ -198,7 +198,7 @@ reading_past_the_end_is_absent(void **state)
 {
 	char *dir = sample_dir();
 	struct history *h = open_with(dir, 1, 10);
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 	struct rk_error err;
 	rk_index end;
 
@@ -220,7 +220,7 @@ no_entry_is_read_for_another_that_is_lost(void **state)
 	char *dir = sample_dir();
 	struct history *h = open_with(dir, 1, LOTS);
 	static const char zeros[4096];
-	struct bytes got = {.data = NULL};
+	struct bytes got = {};
 	struct rk_error err;
 	rk_index end, i, index;
 	int lost = 0;
@@ -254,8 +254,8 @@ line_longer_than_asked_for_comes_whole(void **state)
 {
 	char *dir = sample_dir();
 	struct history *h = open_with(dir, 1, 3);
-	struct bytes lines = {.data = NULL};
-	struct bytes out = {.data = NULL};
+	struct bytes lines = {};
+	struct bytes out = {};
 	char *data = mem_alloc(300001, 1);
 	struct rk_error err;
 	size_t long_len;
@@ -263,7 +263,7 @@ line_longer_than_asked_for_comes_whole(void **state)
 
 	(void)state;
 	memset(data, 'x', 300000);
-	sample_line(&lines, 3, NULL, 0, data);
+	sample_line(&lines, 3, nullptr, 0, data);
 	long_len = lines.len;
 	sample_lines(&lines, 4, 6);
 	append(h, &lines, 3);
@@ -287,7 +287,7 @@ snapshot_is_taken_over_and_grows_on(void **state)
 	struct history *h = open_with(dir, 1, 5001);
 	uint64_t bytes = history_bytes(h);
 	uint32_t crc = history_crc32c(h);
-	struct bytes more = {.data = NULL};
+	struct bytes more = {};
 	struct rk_error err;
 
 	(void)state;
@@ -317,7 +317,7 @@ any_line_of_a_snapshot_is_found(void **state)
 {
 	char *dir = sample_dir();
 	char *snapshot = sample_path(dir, "snapshot");
-	struct bytes lines = {.data = NULL}, out = {.data = NULL};
+	struct bytes lines = {}, out = {};
 	size_t starts[402];
 	char *data = mem_alloc(200001, 1);
 	struct rk_error err;
@@ -330,7 +330,7 @@ any_line_of_a_snapshot_is_found(void **state)
 		memset(data, 'x', 200000);
 		data[index % 50 == 7 ? 200000 : index * 3] = '\0';
 		starts[index] = lines.len;
-		sample_line(&lines, index, NULL, 0, data);
+		sample_line(&lines, index, nullptr, 0, data);
 	}
 	starts[401] = lines.len;
 	sample_write(snapshot, lines.data, lines.len);
@@ -382,7 +382,7 @@ damaged_snapshot_is_corrupt_and_not_cut(void **state)
 {
 	char *dir = sample_dir();
 	char *snapshot = sample_path(dir, "snapshot");
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	struct history *h;
 	struct rk_error err;
 	struct bytes file;
@@ -444,7 +444,7 @@ failed_append_leaves_the_history_as_it_was(void **state)
 {
 	char *dir = sample_dir();
 	struct history *h = open_with(dir, 1, 1001);
-	struct bytes more = {.data = NULL};
+	struct bytes more = {};
 	struct bytes file;
 
 	(void)state;
@@ -467,8 +467,8 @@ failed_append_leaves_a_snapshot_that_is_ahead(void **state)
 {
 	char *dir = sample_dir();
 	struct history *h = open_with(dir, 1, 1001);
-	struct bytes more = {.data = NULL};
-	struct bytes whole = {.data = NULL};
+	struct bytes more = {};
+	struct bytes whole = {};
 	struct bytes file;
 
 	(void)state;
@@ -511,7 +511,7 @@ full_disk_is_rejected(void **state)
 {
 	char *dir = sample_dir();
 	struct history *h = open_empty(dir);
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	int full = open("/dev/full", O_RDWR | O_CLOEXEC);
 	int before = descriptor_of(history_path(h));
 	int room = dup(before);
@@ -554,8 +554,8 @@ seek_finds_each_line(void **state)
 {
 	char *dir = sample_dir();
 	char *path = sample_path(dir, "saved");
-	struct bytes text = {.data = NULL};
-	struct bytes want = {.data = NULL};
+	struct bytes text = {};
+	struct bytes want = {};
 	struct rk_error err;
 	uint64_t offset;
 	rk_index index;

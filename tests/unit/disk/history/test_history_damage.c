@@ -43,7 +43,7 @@ setup(void **state)
 	f->starts[i] = f->lines.len;
 	assert_true(f->lines.len > 2 * BLOCK);
 	assert_int_equal(
-		sample_history_open(f->dir, NULL, 0, 0, 0, &f->h, &f->err),
+		sample_history_open(f->dir, nullptr, 0, 0, 0, &f->h, &f->err),
 		RK_OK);
 	assert_int_equal(
 		history_append(f->h,
@@ -81,7 +81,7 @@ put(struct fixture *f, uint64_t at, bool is_right)
 static bool
 reads(struct fixture *f, rk_index from, rk_index to, size_t max)
 {
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 	enum rk_code rc;
 	rk_index end;
 
@@ -333,12 +333,12 @@ only_the_newest_hot_blocks_stay_in_memory(void **state)
 		put(f, i * BLOCK, false);
 		checked_bypass(c);
 		view = checked_view(c, &f->h->parts, i * BLOCK, 1);
-		assert_int_equal(view != NULL,
+		assert_int_equal(view != nullptr,
 				 i == 0 || i > count - CHECKED_HOT_BLOCKS);
-		if (view != NULL)
+		if (view != nullptr)
 			assert_true(memcmp(view, f->lines.data + i * BLOCK,
 					   BLOCK) == 0);
-		assert_hot_line(f, i * BLOCK + BLOCK / 2, view != NULL);
+		assert_hot_line(f, i * BLOCK + BLOCK / 2, view != nullptr);
 	}
 }
 
@@ -348,8 +348,8 @@ damaged_block_does_not_prevent_opening(void **state)
 {
 	struct fixture *f = *state;
 	const uint64_t places[] = {100, f->lines.len - 100};
-	struct history_files parts = {.count = 0};
-	struct sums sums = {.bytes = 0};
+	struct history_files parts = {};
+	struct sums sums = {};
 	struct history *h;
 	uint64_t damaged;
 	size_t i;
@@ -510,7 +510,7 @@ lines_in_memory_can_be_forgotten_while_the_disk_is_full(void **state)
 {
 	struct fixture *f = *state;
 	uint64_t before = f->lines.len, written;
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 	struct beginning b;
 	rk_index end;
 
@@ -547,7 +547,7 @@ static void
 salvaged_bytes_are_zeros_where_they_are_not_known(void **state)
 {
 	struct fixture *f = *state;
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 	size_t before = f->lines.len, begin, at;
 	struct beginning b;
 

@@ -11,7 +11,7 @@
 
 /* A file that grows while it is written back. */
 static struct {
-	char *path; /* NULL: none. */
+	char *path; /* Null: none. */
 	off_t size;
 	off_t step; /* At each call. */
 } growing;
@@ -50,7 +50,7 @@ __wrap_sync_file_range(int fd, off_t at, off_t len, unsigned flags)
 	(void)len;
 	(void)flags;
 	write_back.calls++;
-	if (growing.path != NULL) {
+	if (growing.path != nullptr) {
 		growing.size += growing.step;
 		assert_int_equal(truncate(growing.path, growing.size), 0);
 	}
@@ -62,7 +62,7 @@ __wrap_sync_file_range(int fd, off_t at, off_t len, unsigned flags)
 static void
 append(struct history *h, rk_index from, rk_index to)
 {
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	struct slice text;
 	struct rk_error err;
 
@@ -88,7 +88,7 @@ open_some(const char *dir)
 	struct history *h;
 	struct rk_error err;
 
-	assert_int_equal(sample_history_open(dir, NULL, 0, 0, 0, &h, &err),
+	assert_int_equal(sample_history_open(dir, nullptr, 0, 0, 0, &h, &err),
 			 RK_OK);
 	append(h, 1, 100);
 	return h;
@@ -147,7 +147,7 @@ files_are_synced_that_are_left(void **state)
 	char *dir = sample_dir();
 	struct history *h = open_some(dir);
 	struct history_files all = sample_parts(sample_history(h));
-	struct history_files left = {.count = 0};
+	struct history_files left = {};
 	struct rk_error err;
 
 	(void)state;
@@ -195,14 +195,14 @@ what_comes_meanwhile_is_written_gently(void **state)
 		assert_int_equal(write_back.calls, cases[i].calls);
 	}
 	mem_free(growing.path);
-	growing.path = NULL;
+	growing.path = nullptr;
 	sample_dir_remove(dir);
 }
 
 static void
 only_what_is_on_the_disk_leaves_the_cache(void **state)
 {
-	struct history_files parts = {.count = 0};
+	struct history_files parts = {};
 	struct rk_error err;
 
 	(void)state;

@@ -162,7 +162,7 @@ static void
 open_empty(struct fixture *f)
 {
 	assert_int_equal(
-		sample_history_open(f->dir, NULL, 0, 0, 0, &f->h, &f->err),
+		sample_history_open(f->dir, nullptr, 0, 0, 0, &f->h, &f->err),
 		RK_OK);
 }
 
@@ -184,7 +184,7 @@ resume(struct fixture *f, rk_index count, struct sums *sums)
 
 	sample_write(payload, f->lines.data, f->ends[count]);
 	history_free(f->h);
-	f->h = NULL;
+	f->h = nullptr;
 	assert_int_equal(sample_history_resume(f->dir, payload, sums, count,
 					       &f->h, &f->err),
 			 RK_OK);
@@ -195,7 +195,7 @@ resume(struct fixture *f, rk_index count, struct sums *sums)
 static void
 restart(struct fixture *f, rk_index count, bool knows)
 {
-	struct sums sums = {0};
+	struct sums sums = {};
 	uint32_t crc = crc32c(0, f->lines.data, f->ends[count]);
 
 	if (knows) {
@@ -250,7 +250,7 @@ older_times_do_not_hide_newer_entries(void **state)
 {
 	struct fixture *f = *state;
 	rk_index count = prng_range(&f->prng, 1, LINES), newer = count, i;
-	struct sums sums = {0};
+	struct sums sums = {};
 	size_t at;
 
 	open_empty(f);

@@ -27,7 +27,7 @@ setup(void **state)
 	size_t i;
 
 	for (i = 1; i <= LINES; i++) {
-		sample_line(&f->lines, i, NULL, 0, "some data");
+		sample_line(&f->lines, i, nullptr, 0, "some data");
 		f->starts[i] = f->lines.len;
 	}
 	f->piece = (struct piece){1000, 1000 + f->lines.len, BEFORE,

@@ -46,7 +46,8 @@ set_up(void **state)
 
 	f->dir = sample_dir();
 	prng_init(&f->prng, unit_seed());
-	return (int)sample_history_open(f->dir, NULL, 0, 0, 0, &f->h, &f->err);
+	return (int)sample_history_open(f->dir, nullptr, 0, 0, 0, &f->h,
+					&f->err);
 }
 
 static int
@@ -83,8 +84,8 @@ append(struct fixture *f, unsigned count, unsigned hosts, size_t most_bytes)
 			     .type = RK_ENTRY_DATA};
 	char *data = memset(mem_alloc(most_bytes, 1), 'x', most_bytes);
 	char key[NAME_BYTES], by[NAME_BYTES];
-	struct bytes lines = {0};
-	struct line line = {0};
+	struct bytes lines = {};
+	struct line line = {};
 	size_t i;
 
 	for (i = 0; i < count; i++) {
@@ -122,7 +123,7 @@ restart(struct fixture *f)
 	struct history *old = f->h;
 	const char *path = sample_history(old);
 	struct history_files parts = sample_all_parts(old);
-	struct sums sums = {0};
+	struct sums sums = {};
 
 	history_sums(old, history_bytes(old), history_crc32c(old), &sums);
 	sums.unread = sums.bytes;
@@ -139,7 +140,7 @@ scrub(struct fixture *f, unsigned blocks)
 	while (blocks-- > 0 && history_to_read(f->h) != 0) {
 		const struct piece p =
 			history_piece(f->h, history_read_to(f->h));
-		struct bytes text = {0};
+		struct bytes text = {};
 
 		history_salvage(f->h, p.from, p.to, &text);
 		history_note_read(f->h, &p, SUMS_ANY_TIME);
@@ -176,7 +177,7 @@ read_line(struct fixture *f, rk_index index, struct bytes *line)
 static void
 erase(struct fixture *f, rk_index index)
 {
-	struct bytes line = {0};
+	struct bytes line = {};
 	const uint64_t offset = read_line(f, index, &line);
 	struct erased e;
 
@@ -193,13 +194,13 @@ find(struct fixture *f, struct search s, bool skips, struct bytes *found)
 {
 	rk_index at = history_first(f->h);
 	char key[LIMIT_KEY_BYTES + 1];
-	struct bytes text = {0};
+	struct bytes text = {};
 	enum rk_code rc = RK_OK;
 
 	s.stop = s.to = history_last(f->h) + 1;
 	while (!rc && at < s.to) {
 		const rk_index from = at;
-		struct line line = {0};
+		struct line line = {};
 		size_t i;
 
 		text.len = 0;
@@ -226,7 +227,7 @@ find(struct fixture *f, struct search s, bool skips, struct bytes *found)
 static uint64_t
 compare(struct fixture *f, const char *key, const char *by)
 {
-	struct bytes found = {0}, all = {0};
+	struct bytes found = {}, all = {};
 	struct key_pattern pattern;
 	const struct search s = {.keys = &pattern, .by = by};
 	uint64_t percent;
@@ -249,10 +250,10 @@ static void
 damage(struct fixture *f, rk_index index)
 {
 	const int fd = open(sample_history(f->h), O_WRONLY | O_CLOEXEC);
-	struct bytes text = {0}, found = {0};
+	struct bytes text = {}, found = {};
 	off_t at = (off_t)read_line(f, index, &text);
-	struct key_pattern key = {.len = 0};
-	struct line line = {0};
+	struct key_pattern key = {};
+	struct line line = {};
 
 	assert_true(line_step(text.data, text.len, &line));
 	key.len = line_key(&line, key.text);
@@ -263,7 +264,7 @@ damage(struct fixture *f, rk_index index)
 	assert_int_equal(find(f, (struct search){.keys = &key}, true, &found),
 			 RK_CORRUPT);
 	assert_int_equal(pwrite(fd, key.text, 1, at), 1);
-	compare(f, key.text, NULL);
+	compare(f, key.text, nullptr);
 	close(fd);
 	bytes_close(&text);
 	bytes_close(&found);
@@ -308,7 +309,7 @@ search_finds_what_a_plain_scan_finds(void **state)
 	append(f, ENTRIES, 200, 300);
 	for (round = 0; round < unit_rounds(40); round++) {
 		for (i = 0; i < LEN(keys); i++)
-			compare(f, keys[i], NULL);
+			compare(f, keys[i], nullptr);
 		compare(f, "*", round % 2 == 0 ? "u13" : "u19*");
 		for (i = 0; i < 4; i++)
 			change(f);
@@ -321,13 +322,13 @@ sparse_key_is_cheap_after_writing_a_scrub_and_forgetting(void **state)
 	struct fixture *f = *state;
 
 	append(f, ENTRIES, 20, 300);
-	assert_in_range(compare(f, SPARSE, NULL), 1, 9);
+	assert_in_range(compare(f, SPARSE, nullptr), 1, 9);
 	restart(f);
 	scrub(f, UINT32_MAX);
-	assert_in_range(compare(f, SPARSE, NULL), 1, 9);
-	assert_in_range(compare(f, "logs/*/nginx/*.old", NULL), 1, 9);
+	assert_in_range(compare(f, SPARSE, nullptr), 1, 9);
+	assert_in_range(compare(f, "logs/*/nginx/*.old", nullptr), 1, 9);
 	forget(f, SPARSE_EVERY + 1);
-	assert_in_range(compare(f, SPARSE, NULL), 1, 9);
+	assert_in_range(compare(f, SPARSE, nullptr), 1, 9);
 }
 
 static void
@@ -355,7 +356,7 @@ first_search_reads_each_block_once(void **state)
 
 	append(f, ENTRIES, 20, 300);
 	restart(f);
-	assert_in_range(compare(f, "quiet", NULL), 100, 105);
+	assert_in_range(compare(f, "quiet", nullptr), 100, 105);
 }
 
 /* To look for its first line could push the current block out of memory. */

@@ -189,7 +189,7 @@ static void
 list_stays_as_it_was_and_is_in_the_order_of_indexes(void **state)
 {
 	struct keys *k = keys_new();
-	struct key_list list = {0};
+	struct key_list list = {};
 	struct key_pattern p = {.text = "x/", .len = 2, .is_prefix = true};
 	struct key_entry entry;
 
@@ -230,7 +230,7 @@ static void
 check_same(struct keys *k, const struct model *m)
 {
 	struct key_pattern all = {.is_prefix = true};
-	struct key_list list = {0};
+	struct key_list list = {};
 	struct key_entry entry;
 	size_t count = 0, lease_count = 0, found;
 	uint64_t bytes = 0;
@@ -246,7 +246,7 @@ check_same(struct keys *k, const struct model *m)
 		if (m->index[i] == 0)
 			continue;
 		assert_int_equal(entry.ttl_ms, m->ttl_ms[i]);
-		assert_int_equal(keys_lease(k, text(name)) != NULL,
+		assert_int_equal(keys_lease(k, text(name)) != nullptr,
 				 m->ttl_ms[i] != 0);
 		lease_count += m->ttl_ms[i] != 0;
 		bytes += strlen(name);
@@ -270,7 +270,7 @@ static struct keys *
 through_text(struct keys *k)
 {
 	struct keys *copy = keys_new();
-	struct bytes part = {0}, all = {0};
+	struct bytes part = {}, all = {};
 	size_t from = 0;
 
 	do {
@@ -437,7 +437,7 @@ static void
 assert_has_newest(const struct keys *k, const struct key_pattern *p,
 		  size_t most, struct key_list *list)
 {
-	struct key_list all = {.count = 0};
+	struct key_list all = {};
 	struct key_entry wanted, found;
 	struct slice key;
 	size_t i;
@@ -462,7 +462,7 @@ list_shows_the_table_as_it_is_after_the_last_step(void **state)
 {
 	static const size_t limits[] = {20, 10000, SIZE_MAX};
 	struct key_pattern p = {.text = "a", .len = 1, .is_prefix = true};
-	struct key_list list = {.count = 0};
+	struct key_list list = {};
 	struct keys *k = keys_new();
 	rk_index last = 0;
 	struct prng prng;
@@ -489,8 +489,8 @@ marks_of_another_table_are_not_used(void **state)
 {
 	struct key_pattern p = {.text = "a", .len = 1, .is_prefix = true};
 	struct key_marks m = {.pattern = &p, .most = SIZE_MAX};
-	struct key_list list = {.count = 0};
-	struct keys *k = NULL;
+	struct key_list list = {};
+	struct keys *k = nullptr;
 	struct prng prng;
 	rk_index last;
 	int i;

@@ -62,7 +62,7 @@ last_fresh_entry_of_a_run_changes_its_key(void **state)
 	struct machine_reply replies[LEN(rows)];
 	char *dir = sample_dir();
 	struct machine *m = open_empty(dir);
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	size_t at[LEN(rows)], i;
 
 	(void)state;
@@ -90,7 +90,7 @@ repeat_is_answered_with_the_first_and_marked(void **state)
 {
 	char *dir = sample_dir();
 	struct machine *m = open_empty(dir);
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	struct machine_reply replies[4];
 	struct bytes file;
 
@@ -98,7 +98,7 @@ repeat_is_answered_with_the_first_and_marked(void **state)
 	sample_line(&lines, 1, "a", 1, "x");
 	sample_line(&lines, 2, "a", 2, "y");
 	sample_line(&lines, 3, "a", 1, "x");
-	sample_line(&lines, 4, NULL, 0, "z");
+	sample_line(&lines, 4, nullptr, 0, "z");
 	apply(m, &lines, 4, replies);
 	assert_int_equal(replies[0].verdict, SESSION_FRESH);
 	assert_int_equal(replies[1].index, 2);
@@ -126,7 +126,7 @@ c2_old_number_is_marked_as_repeating_itself(void **state)
 {
 	char *dir = sample_dir();
 	struct machine *m = open_empty(dir);
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	struct machine_reply replies[LIMIT_SESSION_RUNS + 2];
 	struct bytes file;
 	char mark[40];
@@ -155,14 +155,14 @@ sessions_of_a_snapshot_go_on(void **state)
 	char *snapshot = sample_path(dir, "snapshot");
 	struct machine *m = open_empty(dir);
 	struct sample_start start = {.dir = dir, .payload = snapshot};
-	struct bytes lines = {.data = NULL};
-	struct bytes sessions = {.data = NULL};
+	struct bytes lines = {};
+	struct bytes sessions = {};
 	struct machine_reply reply;
 	struct rk_error err;
 
 	(void)state;
 	sample_line(&lines, 1, "a", 1, "x");
-	apply(m, &lines, 1, NULL);
+	apply(m, &lines, 1, nullptr);
 	sessions_encode(machine_sessions(m), &sessions);
 	start.bytes = history_bytes(machine_history(m));
 	start.crc32c = history_crc32c(machine_history(m));
@@ -194,14 +194,14 @@ s8_crash_while_applying_neither_repeats_nor_loses(void **state)
 	char *snapshot = sample_path(dir, "snapshot");
 	struct machine *m = open_empty(dir);
 	struct sample_start start = {.dir = dir, .payload = snapshot};
-	struct bytes lines = {.data = NULL};
-	struct bytes tail = {.data = NULL};
+	struct bytes lines = {};
+	struct bytes tail = {};
 	struct rk_error err;
 	uint64_t at;
 
 	(void)state;
-	sample_line(&lines, 1, NULL, 0, "x");
-	apply(m, &lines, 1, NULL);
+	sample_line(&lines, 1, nullptr, 0, "x");
+	apply(m, &lines, 1, nullptr);
 	start.bytes = history_bytes(machine_history(m));
 	start.crc32c = history_crc32c(machine_history(m));
 	start.last = 1;
@@ -209,14 +209,14 @@ s8_crash_while_applying_neither_repeats_nor_loses(void **state)
 	sample_line(&tail, 2, "a", 1, "y");
 	bytes_append(&lines, tail.data, tail.len);
 	for (at = 0; at <= tail.len + 10; at++) {
-		apply(m, &tail, 1, NULL);
+		apply(m, &tail, 1, nullptr);
 		machine_free(m);
 		assert_int_equal(truncate(snapshot, (off_t)(start.bytes + at)),
 				 0);
 		assert_int_equal(sample_machine_open(&start, &m, &err), RK_OK);
 		assert_int_equal(machine_applied(m), 1);
 	}
-	apply(m, &tail, 1, NULL);
+	apply(m, &tail, 1, nullptr);
 	assert_int_equal(machine_applied(m), 2);
 	history_is(m, &lines);
 	machine_free(m);
@@ -232,7 +232,7 @@ through_snapshot(struct machine *m, const char *dir)
 {
 	struct sample_start start = {.dir = dir, .last = machine_applied(m)};
 	char *snapshot = sample_path(dir, "snapshot");
-	struct bytes sessions = {.data = NULL};
+	struct bytes sessions = {};
 	struct rk_error err;
 
 	unlink(snapshot);
@@ -252,8 +252,8 @@ through_snapshot(struct machine *m, const char *dir)
 static void
 same_state(struct machine *a, struct machine *b)
 {
-	struct bytes x = {.data = NULL};
-	struct bytes y = {.data = NULL};
+	struct bytes x = {};
+	struct bytes y = {};
 
 	assert_int_equal(history_crc32c(machine_history(a)),
 			 history_crc32c(machine_history(b)));
@@ -275,7 +275,7 @@ same_entries_make_the_same_state(void **state)
 {
 	char *dirs[2] = {sample_dir(), sample_dir()};
 	struct machine *m[2] = {open_empty(dirs[0]), open_empty(dirs[1])};
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	struct prng prng;
 	rk_index last = 0;
 	uint64_t count;
@@ -305,10 +305,10 @@ same_entries_make_the_same_state(void **state)
 					m[0],
 					(struct slice){lines.data + before,
 						       lines.len - before},
-					1, NULL, &(struct rk_error){0}),
+					1, nullptr, &(struct rk_error){}),
 				RK_OK);
 		}
-		apply(m[1], &lines, count, NULL);
+		apply(m[1], &lines, count, nullptr);
 	}
 	same_state(m[0], m[1]);
 	for (i = 0; i < 2; i++) {
@@ -324,8 +324,8 @@ apply_that_failed_is_completed_by_the_same_again(void **state)
 {
 	char *dir = sample_dir();
 	struct machine *m = open_empty(dir);
-	struct bytes lines = {.data = NULL};
-	struct bytes want = {.data = NULL};
+	struct bytes lines = {};
+	struct bytes want = {};
 	struct machine_reply replies[4];
 	struct rlimit before;
 	struct rlimit tight;
@@ -369,14 +369,14 @@ line_that_does_not_follow_is_corrupt(void **state)
 {
 	char *dir = sample_dir();
 	struct machine *m = open_empty(dir);
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	struct rk_error err;
 	struct slice text;
 
 	(void)state;
-	sample_line(&lines, 2, NULL, 0, "x");
+	sample_line(&lines, 2, nullptr, 0, "x");
 	text = (struct slice){lines.data, lines.len};
-	assert_int_equal(machine_apply(m, text, 1, NULL, &err), RK_CORRUPT);
+	assert_int_equal(machine_apply(m, text, 1, nullptr, &err), RK_CORRUPT);
 	machine_free(m);
 	bytes_close(&lines);
 	sample_dir_remove(dir);
@@ -388,8 +388,8 @@ many_entries_are_applied(void **state)
 {
 	char *dir = sample_dir();
 	struct machine *m = open_empty(dir);
-	struct bytes lines = {.data = NULL};
-	struct bytes batch = {.data = NULL};
+	struct bytes lines = {};
+	struct bytes batch = {};
 	uint64_t start_us;
 	rk_index i;
 
@@ -397,7 +397,7 @@ many_entries_are_applied(void **state)
 	for (i = 1; i <= 200000; i++)
 		sample_line(&batch, i, "8f3a91", i, "an entry of some length");
 	start_us = clock_now_us();
-	apply(m, &batch, 200000, NULL);
+	apply(m, &batch, 200000, nullptr);
 	printf("# 200000 entries in %u us\n",
 	       (unsigned)(clock_now_us() - start_us));
 	assert_int_equal(machine_applied(m), 200000);

@@ -79,7 +79,7 @@ begin_waits_for_an_earlier_program(void **state)
 	close(fd); /* The other process still has it. */
 	begin(&f);
 	assert_true(clock_now_ms() - began_ms >= 300);
-	waitpid(other, NULL, 0);
+	waitpid(other, nullptr, 0);
 	assert_answer(&f, "x", "x");
 	close_fixture(&f);
 }
@@ -115,7 +115,8 @@ environment_is_the_same_everywhere(void **state)
 static void
 line_answers_each_of_many_entries(void **state)
 {
-	static const char *const lines[] = {"set a 1", "get a", "get b", NULL};
+	static const char *const lines[] = {"set a 1", "get a", "get b",
+					    nullptr};
 	struct rk_entry *entries = mem_alloc(20000, sizeof *entries);
 	char *words[4];
 	struct fixture f;
@@ -159,7 +160,7 @@ line_finds_a_greeting(void **state)
 static void
 line_finds_a_greeting_before_many(void **state)
 {
-	const char *lines[301] = {NULL};
+	const char *lines[301] = {nullptr};
 	struct rk_data reply;
 	char *words[4];
 	struct fixture f;
@@ -182,7 +183,7 @@ line_finds_a_greeting_before_many(void **state)
 static void
 line_finds_a_second_line_among_many(void **state)
 {
-	const char *lines[41] = {NULL};
+	const char *lines[41] = {nullptr};
 	char *words[4];
 	struct fixture f;
 	size_t i;
@@ -200,7 +201,8 @@ line_finds_a_second_line_among_many(void **state)
 	assert_int_equal(apply(&f, lines), RK_FAILED);
 	assert_non_null(strstr(f.err.text, "(`2')"));
 	assert_reply(&f, 19, "one");
-	assert_false(rk_replies_get(f.replies, 20, &(struct rk_data){NULL, 0}));
+	assert_false(
+		rk_replies_get(f.replies, 20, &(struct rk_data){nullptr, 0}));
 	close_fixture(&f);
 }
 
@@ -208,8 +210,8 @@ line_finds_a_second_line_among_many(void **state)
 static bool
 finds_late_line(void)
 {
-	static const char *const lines[] = {"a", "b", "two", "c",
-					    "d", "e", NULL};
+	static const char *const lines[] = {"a", "b", "two",  "c",
+					    "d", "e", nullptr};
 	const struct rk_entry next = {.index = 7, .data = "f", .len = 1};
 	struct rk_data none;
 	char *words[4];
@@ -339,7 +341,7 @@ empty_state_is_refused(void **state)
 static void
 line_refuses_a_newline(void **state)
 {
-	static const char *const lines[] = {"one", "two\nthree", NULL};
+	static const char *const lines[] = {"one", "two\nthree", nullptr};
 	char *words[4];
 	struct fixture f;
 
@@ -360,9 +362,9 @@ marker_ends_answers_of_any_number_of_lines(void **state)
 	static const char *const lines[] = {
 		"create table t(a);", "insert into t values(1),(2);",
 		"select a from t;",   "select nothing;",
-		"select 3;",          NULL};
+		"select 3;",          nullptr};
 	static char name[] = "sqlite3";
-	char *words[] = {name, NULL};
+	char *words[] = {name, nullptr};
 	struct fixture f;
 
 	(void)state;
@@ -401,9 +403,9 @@ marker_skips_a_greeting(void **state)
 static void
 marker_finds_an_entry_that_swallows_it(void **state)
 {
-	static const char *const lines[] = {"select 1", "; select 2;", NULL};
+	static const char *const lines[] = {"select 1", "; select 2;", nullptr};
 	static char name[] = "sqlite3";
-	char *words[] = {name, NULL};
+	char *words[] = {name, nullptr};
 	struct fixture f;
 
 	(void)state;
@@ -469,7 +471,7 @@ static void
 missing_program_is_named(void **state)
 {
 	static char missing[] = "./no-such-program";
-	char *words[] = {missing, NULL};
+	char *words[] = {missing, nullptr};
 	struct fixture f;
 
 	(void)state;

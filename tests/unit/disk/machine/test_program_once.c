@@ -33,7 +33,7 @@ capture(struct fixture *f, const char *line, char *text, size_t size)
 	begin(f);
 	assert_answer(f, line, "done");
 	rk_program_free(f->machine); /* Nothing is lost at the end. */
-	f->machine = NULL;
+	f->machine = nullptr;
 	dup2(old, STDERR_FILENO);
 	close(old);
 	len = pread(fd, text, size - 1, 0);
@@ -103,7 +103,7 @@ static void
 one_shot_takes_what_it_does_not_read(void **state)
 {
 	static char name[] = "true";
-	char *words[] = {name, NULL};
+	char *words[] = {name, nullptr};
 	char *large = mem_alloc(1, 1 << 20);
 	struct fixture f;
 
@@ -162,7 +162,7 @@ static void
 marker_saves_and_loads(void **state)
 {
 	static char name[] = "sqlite3";
-	char *words[] = {name, NULL};
+	char *words[] = {name, nullptr};
 	struct fixture f;
 
 	(void)state;
@@ -230,9 +230,9 @@ void __wrap_rk_replies_free(struct rk_replies *replies);
 void
 __wrap_rk_replies_free(struct rk_replies *replies)
 {
-	if (stop_after_reply != NULL)
+	if (stop_after_reply != nullptr)
 		stop_after_reply->stop(stop_after_reply->user);
-	stop_after_reply = NULL;
+	stop_after_reply = nullptr;
 	__real_rk_replies_free(replies);
 }
 
@@ -313,7 +313,7 @@ stop_ends_a_call_that_hangs(void **state)
 	open_fixture(&f, shell(words, "cat >/dev/null"));
 	begin(&f);
 	f.machine->stop(f.machine->user);
-	assert_int_equal(apply(&f, (const char *[]){"x", NULL}), RK_FAILED);
+	assert_int_equal(apply(&f, (const char *[]){"x", nullptr}), RK_FAILED);
 	assert_string_equal(f.err.text, "the member is stopping");
 	close_fixture(&f);
 }
@@ -338,7 +338,7 @@ program_does_not_outlive_a_member_that_is_killed(void **state)
 	member = fork();
 	if (member == 0) {
 		begin(&f);
-		(void)!apply(&f, (const char *[]){"x", NULL});
+		(void)!apply(&f, (const char *[]){"x", nullptr});
 		if (rk_replies_get(f.replies, 0, &reply))
 			(void)!write(ends[1], reply.data, reply.len);
 		pause();
@@ -348,7 +348,7 @@ program_does_not_outlive_a_member_that_is_killed(void **state)
 	for (i = 0; i < 2; i++)
 		assert_int_equal(kill((pid_t)pids[i], 0), 0);
 	kill(member, SIGKILL);
-	waitpid(member, NULL, 0);
+	waitpid(member, nullptr, 0);
 	for (i = 0; i < 2; i++)
 		assert_true(is_gone((pid_t)pids[i]));
 	close(ends[0]);

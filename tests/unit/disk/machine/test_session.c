@@ -25,8 +25,8 @@ find(const struct sessions *s, const char *id, uint64_t seq)
 static void
 same_table(const struct sessions *a, const struct sessions *b)
 {
-	struct bytes x = {.data = NULL};
-	struct bytes y = {.data = NULL};
+	struct bytes x = {};
+	struct bytes y = {};
 
 	sessions_encode(a, &x);
 	sessions_encode(b, &y);
@@ -40,7 +40,7 @@ same_table(const struct sessions *a, const struct sessions *b)
 static struct sessions *
 through_json(struct sessions *s)
 {
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	struct sessions *copy;
 	struct rk_error err;
 
@@ -105,7 +105,7 @@ static void
 consecutive_numbers_at_consecutive_indexes_are_one_run(void **state)
 {
 	struct sessions *s = sessions_new();
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	rk_index index;
 	uint64_t seq;
 

@@ -34,7 +34,7 @@ pair_close(struct pair *p)
 static void
 append_other(struct member *m, rk_index commit)
 {
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	uint8_t *data;
 
 	sample_lines(&lines, m->last + 1, m->last + 2);

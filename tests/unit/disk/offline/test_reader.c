@@ -47,7 +47,7 @@ static void
 reads(const char *path, struct rk_read what, enum rk_code code,
       const char *wanted)
 {
-	struct seen s = {.count = 0};
+	struct seen s = {};
 	struct rk_reader *r;
 	struct rk_error err;
 
@@ -74,11 +74,9 @@ directory_is_history_and_log_as_one(void **state)
 	member_append_some(&m, 3, 0);
 	member_append_some(&m, 3, 4);
 	member_apply(&m, 2);
-	reads(m.dir, (struct rk_read){.from = 0}, RK_OK,
-	      "1=1 2=2 3=3 4=4 5=5? 6=6? ");
+	reads(m.dir, (struct rk_read){}, RK_OK, "1=1 2=2 3=3 4=4 5=5? 6=6? ");
 	member_apply(&m, 5);
-	reads(m.dir, (struct rk_read){.from = 0}, RK_OK,
-	      "1=1 2=2 3=3 4=4 5=5 6=6? ");
+	reads(m.dir, (struct rk_read){}, RK_OK, "1=1 2=2 3=3 4=4 5=5 6=6? ");
 	member_close(&m);
 }
 
@@ -143,9 +141,9 @@ range_is_inclusive_and_counts_from_the_end(void **state)
 static void
 last_counts_what_is_selected(void **state)
 {
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	struct rk_entry noop = {.term = 1, .type = RK_ENTRY_NOOP};
-	struct seen s = {.count = 0};
+	struct seen s = {};
 	struct rk_read what = {.last = 30};
 	struct rk_reader *r;
 	struct rk_error err;
@@ -198,7 +196,7 @@ visitor_may_stop(void **state)
 static void
 repeats_are_hidden_in_history_and_log(void **state)
 {
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	struct member m;
 
 	(void)state;
@@ -210,7 +208,7 @@ repeats_are_hidden_in_history_and_log(void **state)
 	sample_line(&lines, 5, "a", 1, "x");
 	member_append(&m, &lines, 5, 4);
 	member_apply(&m, 2);
-	reads(m.dir, (struct rk_read){.from = 0}, RK_OK, "1=x 3=y ");
+	reads(m.dir, (struct rk_read){}, RK_OK, "1=x 3=y ");
 	reads(m.dir, everything, RK_OK, "1=x 2=x~1 3=y 4=y~3 5=x~1? ");
 	member_snapshot(&m, 1);
 	reads(m.dir, everything, RK_OK, "1=x 2=x~1 3=y 4=y~3 5=x~1? ");
@@ -226,8 +224,8 @@ bytes_come_back_as_they_went_in(void **state)
 	static const uint8_t data[] = {0, 1, 0xff, '"', '\\', '\n', 0xc3, 0x28};
 	struct rk_entry in = {
 		.index = 1, .term = 1, .data = data, .len = sizeof data};
-	struct bytes lines = {.data = NULL};
-	struct seen s = {.count = 0};
+	struct bytes lines = {};
+	struct seen s = {};
 	struct rk_read what = {.from = 1};
 	struct rk_reader *r;
 	struct rk_error err;
@@ -274,7 +272,7 @@ lost_history_is_made_up_for_by_snapshot_and_log(void **state)
 static void
 history_that_ends_before_it_begins_is_corrupt(void **state)
 {
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	char *dir = sample_dir();
 	char *path = sample_path(dir, "history.ndjson");
 	struct rk_reader *r;
@@ -297,7 +295,7 @@ static char *
 segment_of(const struct member *m)
 {
 	char *dir = sample_path(m->dir, "log");
-	char *path = NULL;
+	char *path = nullptr;
 	struct rk_error err;
 	char **names;
 	size_t count;
@@ -305,7 +303,7 @@ segment_of(const struct member *m)
 
 	assert_int_equal(file_list(dir, &names, &count, &err), RK_OK);
 	for (i = 0; i < count; i++) {
-		if (strstr(names[i], ".seg") != NULL && path == NULL)
+		if (strstr(names[i], ".seg") != nullptr && path == nullptr)
 			path = sample_path(dir, names[i]);
 	}
 	assert_non_null(path);
@@ -318,7 +316,7 @@ segment_of(const struct member *m)
 static void
 history_that_is_cut_and_grows_again_is_read_on(void **state)
 {
-	struct seen s = {.count = 0};
+	struct seen s = {};
 	struct rk_reader *r;
 	struct bytes whole;
 	struct rk_error err;
@@ -486,7 +484,7 @@ check_finds(const struct member *m, const char *text)
 	struct rk_error err;
 
 	assert_int_equal(rk_check(m->dir, &checked, &err), RK_CORRUPT);
-	if (strstr(err.text, text) == NULL)
+	if (strstr(err.text, text) == nullptr)
 		fail_msg("'%s' is not in '%s'", text, err.text);
 }
 

@@ -39,7 +39,7 @@ dump(const struct member *m, struct bytes *out)
 static void
 gives(const struct member *m, const struct bytes *wanted, size_t damaged_at)
 {
-	struct bytes got = {.data = NULL};
+	struct bytes got = {};
 	enum rk_code rc = dump(m, &got);
 
 	if (rc != RK_OK || got.len != wanted->len ||
@@ -54,7 +54,7 @@ gives(const struct member *m, const struct bytes *wanted, size_t damaged_at)
 static void
 make(struct member *m, struct bytes *wanted)
 {
-	struct bytes line = {.data = NULL};
+	struct bytes line = {};
 	rk_index i;
 
 	member_init(m);
@@ -88,7 +88,7 @@ is_in_mark(const struct bytes *file, size_t at)
 static void
 any_bit_of_the_history_may_be_flipped(void **state)
 {
-	struct bytes wanted = {.data = NULL}, file;
+	struct bytes wanted = {}, file;
 	struct member m;
 	uint8_t bit;
 	char *path;
@@ -116,7 +116,7 @@ any_bit_of_the_history_may_be_flipped(void **state)
 static void
 history_may_be_zeros_or_short_or_missing(void **state)
 {
-	struct bytes wanted = {.data = NULL}, file;
+	struct bytes wanted = {}, file;
 	char *path, *payload;
 	struct member m;
 
@@ -147,7 +147,7 @@ history_may_be_zeros_or_short_or_missing(void **state)
 static void
 log_may_be_damaged_where_the_history_has_the_entries(void **state)
 {
-	struct bytes wanted = {.data = NULL}, got = {.data = NULL}, file;
+	struct bytes wanted = {}, got = {}, file;
 	const uint8_t *last;
 	struct member m;
 	size_t at, end;
@@ -185,7 +185,7 @@ log_may_be_damaged_where_the_history_has_the_entries(void **state)
 static void
 log_that_a_snapshot_has_replaced_is_no_copy(void **state)
 {
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	struct rk_error err;
 	struct member m;
 	size_t i;

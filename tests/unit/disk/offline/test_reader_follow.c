@@ -48,7 +48,7 @@ act(void *user)
 static void
 write_history(struct play *p, long keep, rk_index from, rk_index to)
 {
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	FILE *file;
 
 	assert_int_equal(truncate(p->history, keep), 0);
@@ -126,11 +126,10 @@ applies_more(struct play *p, int step)
 static void
 entries_come_as_they_are_applied(void **state)
 {
-	struct play p = {.step = 0};
+	struct play p = {};
 
 	(void)state;
-	follow(&p, (struct rk_read){.from = 0}, applies_more, RK_OK,
-	       "1,2,3,4,5,");
+	follow(&p, (struct rk_read){}, applies_more, RK_OK, "1,2,3,4,5,");
 }
 
 static void
@@ -173,11 +172,10 @@ restarts(struct play *p, int step)
 static void
 lines_that_are_written_again_come_once(void **state)
 {
-	struct play p = {.step = 0};
+	struct play p = {};
 
 	(void)state;
-	follow(&p, (struct rk_read){.from = 0}, restarts, RK_OK,
-	       "1,2,3,4,5,6,7,8,9,");
+	follow(&p, (struct rk_read){}, restarts, RK_OK, "1,2,3,4,5,6,7,8,9,");
 }
 
 static void
@@ -190,8 +188,7 @@ grows(struct play *p, int step)
 static void
 range_may_begin_and_end_later(void **state)
 {
-	struct play a = {.step = 0}, b = {.step = 0}, c = {.step = 0},
-		    d = {.step = 0};
+	struct play a = {}, b = {}, c = {}, d = {};
 
 	(void)state;
 	follow(&a, (struct rk_read){.from = 6, .to = 7}, grows, RK_OK, "6,7,");
@@ -242,13 +239,11 @@ becomes_another(struct play *p, int step)
 static void
 directory_that_is_gone_ends_it(void **state)
 {
-	struct play a = {.step = 0}, b = {.step = 0};
+	struct play a = {}, b = {};
 
 	(void)state;
-	follow(&a, (struct rk_read){.from = 0}, is_removed, RK_ABSENT,
-	       "1,2,3,");
-	follow(&b, (struct rk_read){.from = 0}, becomes_another, RK_DENIED,
-	       "1,2,3,");
+	follow(&a, (struct rk_read){}, is_removed, RK_ABSENT, "1,2,3,");
+	follow(&b, (struct rk_read){}, becomes_another, RK_DENIED, "1,2,3,");
 }
 
 /* An older copy is put back, and its member begins a new term. */
@@ -256,7 +251,7 @@ static void
 goes_back(struct play *p, int step)
 {
 	struct rk_entry entry = {.term = 2, .data = "", .len = 0};
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 
 	p->is_over = step == 5; /* Not reached. */
 	sample_lines(&lines, 1, 3);
@@ -277,13 +272,11 @@ is_damaged(struct play *p, int step)
 static void
 lines_that_do_not_follow_are_corrupt(void **state)
 {
-	struct play a = {.step = 0}, b = {.step = 0};
+	struct play a = {}, b = {};
 
 	(void)state;
-	follow(&a, (struct rk_read){.from = 0}, goes_back, RK_CORRUPT,
-	       "1,2,3,");
-	follow(&b, (struct rk_read){.from = 0}, is_damaged, RK_CORRUPT,
-	       "1,2,3,");
+	follow(&a, (struct rk_read){}, goes_back, RK_CORRUPT, "1,2,3,");
+	follow(&b, (struct rk_read){}, is_damaged, RK_CORRUPT, "1,2,3,");
 }
 
 static void
@@ -302,8 +295,8 @@ damaged_last_line_is_not_delivered(void **state)
 {
 	const struct rk_entry damaged = {.index = 4, .term = 1, .data = ""};
 	struct play p = {.act = rewrites_the_last_line};
-	const struct rk_read what = {.from = 0};
-	struct bytes lines = {.data = NULL};
+	const struct rk_read what = {};
+	struct bytes lines = {};
 	struct rk_reader *r;
 	struct rk_error err;
 
@@ -328,8 +321,8 @@ damaged_last_line_is_not_delivered(void **state)
 static void
 file_cannot_be_followed(void **state)
 {
-	struct rk_read what = {.from = 0};
-	struct play p = {.step = 0};
+	struct rk_read what = {};
+	struct play p = {};
 	struct rk_reader *r;
 	struct rk_error err;
 

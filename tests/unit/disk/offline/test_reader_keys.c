@@ -52,23 +52,23 @@ struct group {
 	rk_index count;
 };
 
-/* Add an entry. Data that are NULL delete the key; `was` makes it a copy. */
+/* Add an entry. Data that are null delete the key; `was` makes it a copy. */
 static void
 add(struct group *g, const char *key, const char *data, uint64_t seq,
     rk_index was)
 {
-	const struct rk_entry entry = {.index = ++g->count,
-				       .term = 1,
-				       .type = data != NULL ? RK_ENTRY_DATA
-							    : RK_ENTRY_DELETE,
-				       .session = seq != 0 ? "s" : NULL,
-				       .seq = seq,
-				       .data = data,
-				       .len = data != NULL ? strlen(data) : 0};
+	const struct rk_entry entry = {
+		.index = ++g->count,
+		.term = 1,
+		.type = data != nullptr ? RK_ENTRY_DATA : RK_ENTRY_DELETE,
+		.session = seq != 0 ? "s" : nullptr,
+		.seq = seq,
+		.data = data,
+		.len = data != nullptr ? strlen(data) : 0};
 	const struct line_keyed keyed = {
 		.key = {(const uint8_t *)key, strlen(key)}, .was = was};
 
-	line_encode_keyed(&g->lines, &entry, key[0] != '\0' ? &keyed : NULL);
+	line_encode_keyed(&g->lines, &entry, key[0] != '\0' ? &keyed : nullptr);
 }
 
 /* A member whose log has these entries, which are released. */
@@ -83,13 +83,13 @@ begin(struct member *m, struct group *g)
 static void
 entries_have_a_table(const char *path)
 {
-	reads(path, NULL, true, 0, "3:a \"=3 7:b/1=7 ");
+	reads(path, nullptr, true, 0, "3:a \"=3 7:b/1=7 ");
 	reads(path, "a \"", true, 0, "3:a \"=3 ");
 	reads(path, "b/2", true, 0, "");
 	reads(path, "b/*", true, 0, "7:b/1=7 ");
 	reads(path, "b/*", false, 0, "4:b/1=4 5:b/2=5 7:b/1=7 ");
 	reads(path, "b/2", false, 1U << RK_ENTRY_DELETE, "6:b/2! ");
-	reads(path, NULL, false, 0,
+	reads(path, nullptr, false, 0,
 	      "1:a \"=1 2:=2 3:a \"=3 4:b/1=4 5:b/2=5 7:b/1=7 ");
 }
 
@@ -98,7 +98,7 @@ entries_have_a_table(const char *path)
 static void
 table_is_the_same_from_log_history_and_snapshot(void **state)
 {
-	struct group g = {.count = 0};
+	struct group g = {};
 	struct member m;
 	char *saved;
 
@@ -108,7 +108,7 @@ table_is_the_same_from_log_history_and_snapshot(void **state)
 	add(&g, "a \"", "3", 1, 0);
 	add(&g, "b/1", "4", 0, 0);
 	add(&g, "b/2", "5", 0, 0);
-	add(&g, "b/2", NULL, 0, 0);
+	add(&g, "b/2", nullptr, 0, 0);
 	add(&g, "b/1", "7", 2, 0);
 	add(&g, "a \"", "3", 1, 0);
 	begin(&m, &g);
@@ -129,7 +129,7 @@ table_is_the_same_from_log_history_and_snapshot(void **state)
 static void
 copy_is_shown_as_its_original_and_only_in_the_table(void **state)
 {
-	struct group g = {.count = 0};
+	struct group g = {};
 	struct member m;
 
 	(void)state;
@@ -137,11 +137,11 @@ copy_is_shown_as_its_original_and_only_in_the_table(void **state)
 	add(&g, "b", "2", 0, 0);
 	add(&g, "a", "1", 0, 1);
 	begin(&m, &g);
-	reads(m.dir, NULL, true, 0, "1:a=1 2:b=2 ");
-	reads(m.dir, NULL, false, 0, "1:a=1 2:b=2 ");
+	reads(m.dir, nullptr, true, 0, "1:a=1 2:b=2 ");
+	reads(m.dir, nullptr, false, 0, "1:a=1 2:b=2 ");
 	member_apply(&m, 3);
-	reads(m.dir, NULL, true, 0, "1:a=1 2:b=2 ");
-	reads(m.dir, NULL, false, 0, "1:a=1 2:b=2 ");
+	reads(m.dir, nullptr, true, 0, "1:a=1 2:b=2 ");
+	reads(m.dir, nullptr, false, 0, "1:a=1 2:b=2 ");
 	member_close(&m);
 }
 
@@ -161,7 +161,7 @@ followed_table_has_only_what_is_applied(void **state)
 	struct seen s = {.left = 1};
 	struct rk_reader *r;
 	struct rk_error err;
-	struct group g = {.count = 0};
+	struct group g = {};
 	struct member m;
 
 	(void)state;
@@ -182,7 +182,7 @@ static void
 wrong_pattern_is_refused(void **state)
 {
 	const struct rk_key_read keys = {.key = "a**b"};
-	const struct rk_read what = {.from = 0};
+	const struct rk_read what = {};
 	struct seen s = {.left = 1};
 	struct rk_reader *r;
 	struct rk_error err;

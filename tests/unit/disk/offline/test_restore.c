@@ -43,7 +43,7 @@ open_saved(struct fixture *f)
 	if (f->fd >= 0)
 		close(f->fd);
 	rk_saved_close(f->s);
-	f->s = NULL;
+	f->s = nullptr;
 	f->fd = open(f->saved, O_RDONLY | O_CLOEXEC);
 	assert_true(f->fd >= 0);
 	return rk_saved_open(f->fd, "x.snap", &f->s, &f->err);
@@ -69,7 +69,7 @@ take_piece(void *user, const void *data, size_t len)
 static void
 payload_is_the_history(void **state)
 {
-	struct bytes payload = {.data = NULL};
+	struct bytes payload = {};
 	const struct rk_saved_info *info;
 	struct fixture f;
 
@@ -109,7 +109,7 @@ damage_anywhere_is_found(void **state)
 		whole.data[i] ^= 1;
 		rc = open_saved(&f);
 		if (rc == RK_OK)
-			rc = rk_saved_read(f.s, NULL, NULL, &f.err);
+			rc = rk_saved_read(f.s, nullptr, nullptr, &f.err);
 		assert_int_equal(rc, RK_CORRUPT);
 		assert_non_null(strstr(f.err.text, "x.snap: "));
 	}
@@ -117,13 +117,14 @@ damage_anywhere_is_found(void **state)
 		sample_write(f.saved, whole.data, i);
 		rc = open_saved(&f);
 		if (rc == RK_OK)
-			rc = rk_saved_read(f.s, NULL, NULL, &f.err);
+			rc = rk_saved_read(f.s, nullptr, nullptr, &f.err);
 		assert_int_equal(rc, RK_CORRUPT);
 	}
 	bytes_append_char(&whole, 'x');
 	sample_write(f.saved, whole.data, whole.len);
 	assert_int_equal(open_saved(&f), RK_OK);
-	assert_int_equal(rk_saved_read(f.s, NULL, NULL, &f.err), RK_CORRUPT);
+	assert_int_equal(rk_saved_read(f.s, nullptr, nullptr, &f.err),
+			 RK_CORRUPT);
 	bytes_close(&whole);
 	end(&f);
 }

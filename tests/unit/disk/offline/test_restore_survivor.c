@@ -67,7 +67,7 @@ static void
 check_lines(const struct member *m, const char *target)
 {
 	const struct rk_read all = {.types = ~0U, .repeats = true};
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	struct rk_reader_info info;
 	struct rk_reader *r;
 	struct rk_error err;
@@ -149,7 +149,7 @@ refuse(const struct member *m, enum rk_code code, const char *why)
 	char *target;
 
 	assert_int_equal(restore(m, 1, &target, &err), code);
-	if (strstr(err.text, why) == NULL)
+	if (strstr(err.text, why) == nullptr)
 		fail_msg("%s", err.text);
 	assert_int_equal(stat(target, &status), -1);
 	mem_free(target);
@@ -177,7 +177,7 @@ static void
 what_is_missing_or_damaged_is_said(void **state)
 {
 	const struct log_op reset = {.reset = true, .reset_to = {9, 1}};
-	struct log_placement placement = {.count = 0};
+	struct log_placement placement = {};
 	struct rk_error err;
 	struct member m;
 
@@ -252,7 +252,7 @@ it_has_no_payload(void **state)
 	assert_int_equal(rk_saved_open(fd, m.dir, &s, &err), RK_OK);
 	assert_string_equal(rk_saved_info(s)->snapshot.id, "60-1");
 	assert_string_equal(rk_saved_info(s)->cluster, m.identity.cluster);
-	assert_int_equal(rk_saved_read(s, NULL, NULL, &err), RK_USAGE);
+	assert_int_equal(rk_saved_read(s, nullptr, nullptr, &err), RK_USAGE);
 	rk_saved_close(s);
 	close(fd);
 	member_close(&m);

@@ -33,14 +33,14 @@ enum point {
 static void
 start(struct member *m)
 {
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	char data[32];
 	rk_index i;
 
 	member_init(m);
 	for (i = 1; i <= ENTRIES; i++) {
 		snprintf(data, sizeof data, "secret %d", (int)i);
-		sample_line(&lines, i, NULL, 0, data);
+		sample_line(&lines, i, nullptr, 0, data);
 	}
 	member_append(m, &lines, ENTRIES, ENTRIES);
 	bytes_close(&lines);
@@ -54,8 +54,8 @@ static void
 erase_up_to(struct member *m, enum point point)
 {
 	struct history *h = machine_history(m->machine);
-	struct erased_list list = {.count = 0};
-	struct bytes line = {.data = NULL};
+	struct erased_list list = {};
+	struct bytes line = {};
 	struct erased e, half;
 	struct rk_error err;
 	uint64_t offset;
@@ -109,7 +109,7 @@ has(const char *dir, const char *name, const char *text)
 {
 	char *path = sample_path(dir, name);
 	struct bytes file = sample_read(path);
-	bool found = memmem(file.data, file.len, text, strlen(text)) != NULL;
+	bool found = memmem(file.data, file.len, text, strlen(text)) != nullptr;
 
 	bytes_close(&file);
 	mem_free(path);
@@ -205,7 +205,7 @@ a_later_snapshot_needs_no_note(void **state)
 static void
 a_snapshot_of_old_entries_may_lack_the_data(void **state)
 {
-	struct erased_list list = {.count = 0};
+	struct erased_list list = {};
 	struct rk_error err;
 	struct member m;
 	size_t i;
@@ -249,8 +249,8 @@ a_damaged_note_is_corrupt(void **state)
 static void
 a_damaged_note_is_read_from_its_copy(void **state)
 {
-	struct erased_list list = {.count = 0};
-	struct bytes note, again = {.data = NULL};
+	struct erased_list list = {};
+	struct bytes note, again = {};
 	struct rk_error err;
 	struct member m;
 	char *path;

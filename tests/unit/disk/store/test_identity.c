@@ -194,7 +194,7 @@ static void
 f11_cut_or_damaged_identity_is_corrupt(void **state)
 {
 	struct store_fixture *f = *state;
-	struct bytes data = {0};
+	struct bytes data = {};
 	char path[256];
 	bool created;
 
@@ -215,7 +215,7 @@ static void
 every_flipped_bit_of_the_identity_is_corrupt(void **state)
 {
 	struct store_fixture *f = *state;
-	struct bytes data = {0};
+	struct bytes data = {};
 	struct identity found;
 	char path[256];
 	uint64_t bit;
@@ -297,7 +297,7 @@ static void
 raised_identity_is_repaired_after_any_flipped_bit(void **state)
 {
 	struct store_fixture *f = *state;
-	struct bytes data = {0};
+	struct bytes data = {};
 	struct identity found;
 	char path[256];
 	bool created;
@@ -326,7 +326,7 @@ static void
 witness_is_repaired_if_the_name_of_its_checksum_is_damaged(void **state)
 {
 	struct store_fixture *f = *state;
-	struct bytes data = {0};
+	struct bytes data = {};
 	struct identity found;
 	const uint8_t *name;
 	char path[256];
@@ -353,7 +353,7 @@ newer_format_is_not_replaced_by_the_copy(void **state)
 		"{\"format\":3,\"witness\":true",
 	};
 	struct store_fixture *f = *state;
-	struct bytes text = {0};
+	struct bytes text = {};
 	char path[256];
 	bool created;
 	size_t i;
@@ -426,7 +426,7 @@ f16_locked_directory_is_refused_with_the_pid(void **state)
 	snprintf(want, sizeof want, "end process %d first", (int)child);
 	assert_non_null(strstr(f->err.hint, want));
 	close(ends[0]);
-	assert_int_equal(waitpid(child, NULL, 0), child);
+	assert_int_equal(waitpid(child, nullptr, 0), child);
 	assert_int_equal(try_open(f, &wanted, &created), RK_OK);
 }
 

@@ -126,7 +126,7 @@ static void
 read_stops_at_max_bytes_but_takes_one_entry(void **state)
 {
 	struct store_fixture *f = *state;
-	struct bytes out = {0};
+	struct bytes out = {};
 	size_t line;
 	rk_index end;
 
@@ -151,8 +151,8 @@ static void
 batch_of_many_kinds_is_one(void **state)
 {
 	struct store_fixture *f = *state;
-	struct log_placement placement = {0};
-	struct bytes lines = {0};
+	struct log_placement placement = {};
+	struct bytes lines = {};
 	struct log_op ops[3] = {{.first = 1, .count = 2},
 				{.has_hard_state = true, .hard_state = {2, 1}},
 				{.truncate_from = 2}};
@@ -204,7 +204,7 @@ static void
 read_past_the_ends_is_absent(void **state)
 {
 	struct store_fixture *f = *state;
-	struct bytes out = {0};
+	struct bytes out = {};
 	rk_index end;
 
 	assert_int_equal(log_map_read(f->map, 1, 2, 100, &out, &end, &f->err),
@@ -223,7 +223,7 @@ r8_truncated_entries_are_replaced(void **state)
 {
 	struct store_fixture *f = *state;
 	struct log_op cut = {.truncate_from = 6};
-	struct bytes out = {0};
+	struct bytes out = {};
 	rk_index end;
 	int i;
 
@@ -266,7 +266,7 @@ static void
 truncation_goes_before_entries_of_its_batch(void **state)
 {
 	struct store_fixture *f = *state;
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	struct log_op op = {.has_hard_state = true,
 			    .hard_state = {4, 0},
 			    .truncate_from = 3,
@@ -307,7 +307,7 @@ static void
 compaction_frees_segments_that_hold_nothing_else(void **state)
 {
 	struct store_fixture *f = *state;
-	struct bytes out = {0};
+	struct bytes out = {};
 	rk_index end;
 	int i;
 
@@ -472,7 +472,7 @@ commit_hint_is_never_past_the_log(void **state)
 {
 	struct store_fixture *f = *state;
 	struct log_op op = {.commit = 99, .has_hard_state = true};
-	struct log_placement placement = {0};
+	struct log_placement placement = {};
 
 	assert_int_equal(store_append(f, 1, 5, 10), RK_OK);
 	assert_int_equal(log_write(f->log, &op, 1, &placement, &f->err), RK_OK);
@@ -490,7 +490,7 @@ static bool
 visit(void *context, struct slice line)
 {
 	struct visits *v = context;
-	struct bytes want = {0};
+	struct bytes want = {};
 
 	store_line(&want, v->expect++, 1, 1000);
 	assert_int_equal(line.len, want.len);
@@ -538,11 +538,11 @@ inspect_says_absent_where_there_is_no_log(void **state)
 	char path[256];
 
 	assert_int_equal(
-		inspect_log_dir("/tmp/no/such", NULL, NULL, &r, &f->err),
+		inspect_log_dir("/tmp/no/such", nullptr, nullptr, &r, &f->err),
 		RK_ABSENT);
 	store_newest(f, path, sizeof path);
 	assert_int_equal(unlink(path), 0);
-	assert_int_equal(inspect_log_dir(f->dir, NULL, NULL, &r, &f->err),
+	assert_int_equal(inspect_log_dir(f->dir, nullptr, nullptr, &r, &f->err),
 			 RK_ABSENT);
 	assert_non_null(strstr(f->err.text, "no segments"));
 }
@@ -561,13 +561,14 @@ inspect_takes_any_name_of_a_segment(void **state)
 	before = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	store_path(f, path, sizeof path, "");
 	assert_int_equal(chdir(path), 0);
-	assert_int_equal(inspect_log_file("00000000000000000001.seg", NULL,
-					  NULL, &r, &f->err),
+	assert_int_equal(inspect_log_file("00000000000000000001.seg", nullptr,
+					  nullptr, &r, &f->err),
 			 RK_OK);
 	assert_int_equal(r.count, 3);
 	log_recovered_close(&r);
-	assert_int_equal(inspect_log_file(too_long, NULL, NULL, &r, &f->err),
-			 RK_USAGE);
+	assert_int_equal(
+		inspect_log_file(too_long, nullptr, nullptr, &r, &f->err),
+		RK_USAGE);
 	assert_int_equal(fchdir(before), 0);
 	close(before);
 }

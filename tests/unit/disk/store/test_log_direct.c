@@ -121,7 +121,7 @@ small_batches_and_wanted_entries_are_cached(void **state)
 {
 	struct store_fixture *f = *state;
 	struct log_op op = {.first = 201, .count = 1, .keeps_cached = true};
-	struct bytes line = {0};
+	struct bytes line = {};
 
 	append(f, 100, false);
 	append(f, 100, false);

@@ -16,7 +16,7 @@
 
 /* What is done to a log of 5 entries while calls fail. */
 struct deed {
-	void (*prepare)(struct store_fixture *f); /* May be NULL. */
+	void (*prepare)(struct store_fixture *f); /* May be null. */
 	enum rk_code (*act)(struct store_fixture *f);
 	rk_index after; /* The log's last index if it succeeds; else it is 5
 			 * or this. */
@@ -57,7 +57,7 @@ fail_call(struct store_fixture *f, const struct deed *deed, uint64_t n,
 	enum rk_code rc;
 
 	begin(f);
-	if (deed->prepare != NULL)
+	if (deed->prepare != nullptr)
 		deed->prepare(f);
 	before = f->last;
 	fault_arm(n, code);
@@ -284,7 +284,7 @@ append_noop(struct store_fixture *f, rk_term term)
 	struct rk_entry entry = {
 		.index = f->last + 1, .term = term, .type = RK_ENTRY_NOOP};
 	struct log_op op = {.first = entry.index, .count = 1};
-	struct bytes line = {0};
+	struct bytes line = {};
 	enum rk_code rc;
 
 	line_encode(&line, &entry);
@@ -297,7 +297,7 @@ append_noop(struct store_fixture *f, rk_term term)
 static enum rk_code
 reserve(struct store_fixture *f)
 {
-	struct log_placement placement = {0};
+	struct log_placement placement = {};
 	enum rk_code rc = log_reserve(f->log, &placement, &f->err);
 
 	log_map_note(f->map, &placement);
@@ -385,7 +385,7 @@ static void
 f7_room_for_a_large_batch_is_had_before_it_is_written(void **state)
 {
 	struct store_fixture *f = *state;
-	struct log_placement placement = {0};
+	struct log_placement placement = {};
 	uint64_t most;
 	int i;
 

@@ -48,7 +48,7 @@ write_all_the_time(void *context)
 					 RK_OK);
 		file_list_free(names, count);
 	}
-	return NULL;
+	return nullptr;
 }
 
 struct tour {
@@ -60,7 +60,7 @@ static bool
 check_line(void *context, struct slice line)
 {
 	struct tour *t = context;
-	struct bytes want = {0};
+	struct bytes want = {};
 
 	if (t->next == 0) { /* {"index":N,... */
 		for (line.data += 9; *line.data != ','; line.data++)
@@ -95,12 +95,12 @@ inspect_never_sees_damage_in_a_log_that_is_written(void **state)
 	l->f.options.sync = false; /* The disk is not what is tried. */
 	assert_int_equal(store_open_log(&l->f), RK_OK);
 	assert_int_equal(store_append(&l->f, 1, 1, 300), RK_OK);
-	assert_int_equal(pthread_create(&writer, NULL, write_all_the_time, l),
-			 0);
+	assert_int_equal(
+		pthread_create(&writer, nullptr, write_all_the_time, l), 0);
 	while (runs < RUNS || atomic_load(&l->compacted) < COMPACTED) {
 		assert_true(clock_now_ms() - start < TOO_LONG_MS);
 		before = atomic_load(&l->written);
-		t = (struct tour){0};
+		t = (struct tour){};
 		rc = inspect_log_dir(l->f.dir, check_line, &t, &r, &err);
 		if (rc == RK_ABSENT)
 			continue; /* Compacted under its hands. */
@@ -111,7 +111,7 @@ inspect_never_sees_damage_in_a_log_that_is_written(void **state)
 		runs++;
 	}
 	atomic_store(&l->stop, true);
-	assert_int_equal(pthread_join(writer, NULL), 0);
+	assert_int_equal(pthread_join(writer, nullptr), 0);
 	store_close(&l->f);
 	mem_free(l);
 }
@@ -158,7 +158,7 @@ __wrap_file_open(const char *path, enum file_mode mode, int *fd,
 static void
 inspect_sees_a_seal_that_was_written_behind_its_back(void **state)
 {
-	struct bytes unsealed = {0};
+	struct bytes unsealed = {};
 	struct store_fixture f;
 	struct log_recovered r;
 
@@ -174,7 +174,8 @@ inspect_sees_a_seal_that_was_written_behind_its_back(void **state)
 	store_read_file(race.older, &race.sealed);
 	race.unsealed = unsealed;
 
-	assert_int_equal(inspect_log_dir(f.dir, NULL, NULL, &r, &f.err), RK_OK);
+	assert_int_equal(inspect_log_dir(f.dir, nullptr, nullptr, &r, &f.err),
+			 RK_OK);
 	assert_int_equal(r.count, 10);
 	log_recovered_close(&r);
 	bytes_close(&race.sealed);

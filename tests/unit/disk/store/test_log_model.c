@@ -45,7 +45,7 @@ is_configuration(const struct life *l, rk_index index)
 {
 	struct slice line = lines_of(l, index, index + 1);
 
-	return memmem(line.data, line.len, "\"configuration\"", 15) != NULL;
+	return memmem(line.data, line.len, "\"configuration\"", 15) != nullptr;
 }
 
 /* ---- writing ---- */
@@ -107,7 +107,7 @@ write_batch(struct life *l)
 	struct log_op ops[OPS] = {{.first = 0}};
 	struct bytes lines[OPS] = {{.len = 0}};
 	size_t count = prng_range(&l->prng, 1, OPS + 1);
-	struct log_placement placement = {0};
+	struct log_placement placement = {};
 	struct store_fixture *f = &l->f;
 	size_t i;
 
@@ -172,7 +172,7 @@ read_some(struct life *l)
 {
 	bool goes_on = l->next > l->base.index && l->next <= l->last;
 	struct store_fixture *f = &l->f;
-	struct bytes got = {0};
+	struct bytes got = {};
 	struct slice want;
 	rk_index from, to, stop, end;
 	size_t room;
@@ -267,7 +267,7 @@ log_reads_as_it_was_written(void **state)
 		l->f.options.sync = false;
 		l->f.options.segment_bytes = 4096ULL
 					     << prng_range(&l->prng, 0, 9);
-		l->base = (struct log_end){0};
+		l->base = (struct log_end){};
 		l->term = 1;
 		cut(l, 0);
 		assert_int_equal(store_open_log(&l->f), RK_OK);

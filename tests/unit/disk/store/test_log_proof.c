@@ -10,10 +10,10 @@
 static void
 prove(struct store_fixture *f)
 {
-	struct log_placement placement = {0};
+	struct log_placement placement = {};
 
 	assert_true(log_wants_proof(f->log));
-	assert_int_equal(log_write(f->log, NULL, 0, &placement, &f->err),
+	assert_int_equal(log_write(f->log, nullptr, 0, &placement, &f->err),
 			 RK_OK);
 	log_map_note(f->map, &placement);
 	log_placement_close(&placement);
@@ -135,7 +135,7 @@ f10_proof_is_in_the_next_segment_if_one_is_full(void **state)
 static enum rk_code
 open_cut_copy(struct store_fixture *f, const char *path, uint64_t end)
 {
-	struct bytes data = {0};
+	struct bytes data = {};
 	struct bytes part;
 	enum rk_code rc;
 
@@ -171,8 +171,9 @@ f10_log_that_is_shorter_than_it_was_is_damaged(void **state)
 	assert_non_null(strstr(f->err.hint, "Good up to 4"));
 	assert_int_equal(open_cut_copy(f, path, SEGMENT_HEAD_BYTES),
 			 RK_CORRUPT);
-	assert_int_equal(inspect_log_dir(f->dir, NULL, NULL, &found, &f->err),
-			 RK_OK);
+	assert_int_equal(
+		inspect_log_dir(f->dir, nullptr, nullptr, &found, &f->err),
+		RK_OK);
 	log_recovered_close(&found);
 	/* Of what came last nobody can tell. */
 	assert_int_equal(open_cut_copy(f, path, last - 1), RK_OK);

@@ -57,8 +57,8 @@ static bool
 is_same(struct life *l, const struct model *m)
 {
 	struct store_fixture *f = &l->f;
-	struct bytes want = {0};
-	struct bytes got = {0};
+	struct bytes want = {};
+	struct bytes got = {};
 	rk_index at = m->base.index + 1;
 	rk_index end = at;
 	bool same;
@@ -93,7 +93,7 @@ open_log(struct life *l)
 static void
 write_batch(struct life *l, struct log_op *op)
 {
-	struct log_placement placement = {0};
+	struct log_placement placement = {};
 	struct log *log = l->f.log;
 	char path[256];
 
@@ -122,7 +122,7 @@ append(struct life *l)
 	/* Of one record, or of several. */
 	uint64_t most = prng_range(&l->prng, 0, 8) == 0 ? 150 : 20;
 	struct log_op op = {.count = prng_range(&l->prng, 0, most)};
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	rk_index i;
 
 	if (often_if_sparse(l))
@@ -205,7 +205,7 @@ static void
 crash(struct life *l)
 {
 	uint64_t to = l->f.log->at;
-	struct bytes after = {0};
+	struct bytes after = {};
 	char path[256];
 	uint64_t at;
 	size_t len;
@@ -305,7 +305,7 @@ f1_f3_log_is_as_before_or_after_the_last_batch(void **state)
 		l->is_sparse = life % 2 == 1;
 		store_init(&l->f);
 		l->f.options.segment_bytes = 8192;
-		l->now = (struct model){.last = 0};
+		l->now = (struct model){};
 		open_log(l);
 		append(l);
 		for (day = 0; day < 200; day++)

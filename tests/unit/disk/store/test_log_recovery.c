@@ -96,7 +96,7 @@ static void
 d1_last_batch_cut_short_at_any_byte_is_cut(void **state)
 {
 	struct crash *c = *state;
-	struct bytes torn = {0};
+	struct bytes torn = {};
 	uint64_t at;
 
 	for (at = c->from; at < c->to; at += unit_stride()) {
@@ -131,7 +131,7 @@ static void
 d1_copy_of_what_was_cut_is_kept(void **state)
 {
 	struct crash *c = *state;
-	struct bytes copy = {0};
+	struct bytes copy = {};
 
 	store_flip(c->path, c->to - 20, 1);
 	assert_false(start(c));
@@ -187,7 +187,7 @@ static void
 d1_any_sectors_of_the_last_batch_may_be_missing(void **state)
 {
 	struct crash *c = *state;
-	struct bytes torn = {0};
+	struct bytes torn = {};
 	struct prng prng;
 	uint64_t sector;
 	bool all;
@@ -223,7 +223,7 @@ d1_batch_of_two_attempts_is_cut(void **state)
 	struct crash *c = *state;
 	uint8_t *data = c->after.data + c->from;
 	uint32_t seed = segment_seed(c->after.data + 16);
-	struct bytes other = {0};
+	struct bytes other = {};
 	struct segment_record r;
 	uint8_t *line;
 
@@ -249,8 +249,8 @@ batch_that_does_not_follow_in_number_is_none(void **state)
 {
 	struct crash *c = *state;
 	uint32_t seed = segment_seed(c->after.data + 16);
-	struct bytes line = {0};
-	struct bytes old = {0};
+	struct bytes line = {};
+	struct bytes old = {};
 	uint8_t crc[4];
 	uint8_t end[16] = {[8] = 1};
 	struct segment_record r = {.kind = RECORD_ENTRIES,
@@ -298,8 +298,8 @@ d2_flip_before_the_last_batch_is_refused_by_place(void **state)
 {
 	struct crash *c = *state;
 	struct store_fixture *f = &c->f;
-	struct bytes before = {0};
-	struct bytes after = {0};
+	struct bytes before = {};
+	struct bytes after = {};
 	char want[512];
 
 	store_flip(c->path, SEGMENT_HEAD_BYTES + 60, 1);
@@ -362,7 +362,7 @@ d2_reader_visits_what_is_good_before_the_damage(void **state)
 		inspect_log_file(c->path, count_line, &in_file, &r, &err),
 		RK_CORRUPT);
 	assert_int_equal(in_file, 3);
-	assert_int_equal(inspect_log_dir(c->f.dir, NULL, NULL, &r, &err),
+	assert_int_equal(inspect_log_dir(c->f.dir, nullptr, nullptr, &r, &err),
 			 RK_CORRUPT);
 }
 
@@ -383,10 +383,10 @@ d7_term_is_there_when_its_entries_are(void **state)
 {
 	struct crash *c = *state;
 	struct store_fixture *f = &c->f;
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	struct log_op op = {.has_hard_state = true, .hard_state = {5, 2}};
-	struct bytes whole = {0};
-	struct bytes torn = {0};
+	struct bytes whole = {};
+	struct bytes torn = {};
 	uint64_t from;
 	uint64_t to;
 	uint64_t at;
@@ -510,7 +510,7 @@ seal_is_needed_when_the_next_segment_is_not_empty(void **state)
 {
 	struct crash *c = *state;
 	struct store_fixture *f = &c->f;
-	struct bytes data = {0};
+	struct bytes data = {};
 
 	roll(c);
 	store_crash(f);

@@ -78,7 +78,7 @@ setup(void **state)
 static bool
 has_room(struct store_fixture *f)
 {
-	struct log_placement placement = {0};
+	struct log_placement placement = {};
 	enum rk_code rc = log_reserve(f->log, &placement, &f->err);
 
 	log_map_note(f->map, &placement);

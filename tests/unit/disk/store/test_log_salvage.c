@@ -103,8 +103,8 @@ static void
 write_known(struct life *l, rk_index first, uint64_t count)
 {
 	struct model *m = &l->now;
-	struct log_placement placement = {0};
-	struct bytes lines = {0};
+	struct log_placement placement = {};
+	struct bytes lines = {};
 	struct log_op op = {
 		.commit = m->commit,
 		.has_hard_state =
@@ -194,7 +194,7 @@ drop_fork(struct life *l, rk_index fork, rk_index last, enum sequel sequel)
 static void
 clear(const char *path, uint64_t from, uint64_t to)
 {
-	struct bytes data = {0};
+	struct bytes data = {};
 
 	store_read_file(path, &data);
 	if (to > data.len)
@@ -218,7 +218,7 @@ static struct log_salvaged
 salvage(struct life *l)
 {
 	log_salvage_free(l->salvage);
-	l->salvage = NULL;
+	l->salvage = nullptr;
 	assert_int_equal(log_salvage_open(l->f.dir, &l->f.id, &l->snapshot,
 					  &l->salvage, &l->f.err),
 			 RK_OK);
@@ -229,7 +229,7 @@ salvage(struct life *l)
 static uint64_t
 offer(struct life *l, const struct model *m, rk_index from)
 {
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	uint64_t taken;
 
 	lines_of(m, from, m->last, &lines);
@@ -244,8 +244,8 @@ static void
 expect_repaired(struct life *l, rk_index first)
 {
 	struct store_fixture *f = &l->f;
-	struct bytes want = {0};
-	struct bytes got = {0};
+	struct bytes want = {};
+	struct bytes got = {};
 	rk_index at = first;
 
 	assert_int_equal(log_salvage_state(l->salvage).missing_to, 0);
@@ -279,8 +279,8 @@ history_path_of(const struct life *l, char path[256])
 static void
 write_history(struct life *l)
 {
-	struct bytes second = {0};
-	struct bytes lines = {0};
+	struct bytes second = {};
+	struct bytes lines = {};
 	char path[256];
 	int fd = -1;
 
@@ -380,7 +380,7 @@ entries_behind_damage_are_seen_in_log_and_history(void **state)
 static bool
 replace(struct life *l, const struct model *m)
 {
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	bool is_replaced;
 
 	lines_of(m, log_salvage_settled(l->salvage) + 1, m->last, &lines);
@@ -450,7 +450,7 @@ lost_truncation_brings_no_entry_back(void **state)
 static uint64_t
 find_line(const struct life *l, const char *path, rk_index index)
 {
-	struct bytes data = {0}, line = {0};
+	struct bytes data = {}, line = {};
 	size_t at;
 
 	store_read_file(path, &data);
@@ -477,7 +477,7 @@ lost_truncation_within_a_term_brings_no_entry_back(void **state)
 		for (next = 3; next <= 6; next++) {
 			store_renew(&l->f);
 			store_reopen(&l->f);
-			l->now = (struct model){.last = 0};
+			l->now = (struct model){};
 			vote(l, l->f.id.node);
 			write_some(l, 2);
 			write_from(l, 3, 1);
@@ -527,7 +527,7 @@ whole_before_a_gap(struct life *l, rk_id leader, bool has_later_term,
 
 	store_renew(&l->f);
 	store_reopen(&l->f);
-	l->now = (struct model){.last = 0};
+	l->now = (struct model){};
 	vote(l, leader);
 	write_some(l, 2);
 	from = l->f.log->at;
@@ -609,7 +609,7 @@ static void
 unsure_entries_are_given_only_as_such(void **state)
 {
 	struct life *l = *state;
-	struct bytes want = {0}, got = {0};
+	struct bytes want = {}, got = {};
 	uint64_t at;
 
 	vote(l, 2);
@@ -661,7 +661,7 @@ hole_before_the_snapshot_is_left_out(void **state)
 static void
 write_behind_a_snapshot(struct life *l, char older[256])
 {
-	struct log_placement placement = {0};
+	struct log_placement placement = {};
 
 	vote(l, 2);
 	write_some(l, 2);
@@ -709,7 +709,7 @@ reset_shows_that_a_later_term_follows_the_snapshot(void **state)
 {
 	struct life *l = *state;
 	const struct log_op op = {.reset = true, .reset_to = {7, 1}};
-	struct log_placement placement = {0};
+	struct log_placement placement = {};
 	uint64_t end;
 
 	vote(l, 2);
@@ -755,7 +755,7 @@ static void
 vote_is_lost_with_both_of_its_copies(void **state)
 {
 	struct life *l = *state;
-	struct bytes note = {0};
+	struct bytes note = {};
 	char path[256];
 	uint64_t at;
 
@@ -816,8 +816,8 @@ change_of_the_members_is_noted_at_once(void **state)
 {
 	struct life *l = *state;
 	struct log_op op = {.changes_members = true, .first = 2, .count = 1};
-	struct log_placement placement = {0};
-	struct bytes lines = {0};
+	struct log_placement placement = {};
+	struct bytes lines = {};
 	struct log_begun begun;
 
 	vote(l, 1);
@@ -838,7 +838,7 @@ static void
 rest(struct life *l, bool is_alone)
 {
 	const struct log_op op = {.commit = l->now.last, .is_alone = is_alone};
-	struct log_placement placement = {0};
+	struct log_placement placement = {};
 
 	assert_int_equal(log_write(l->f.log, &op, 1, &placement, &l->f.err),
 			 RK_OK);
@@ -867,7 +867,7 @@ static void
 note_of_a_closed_log_that_went_on_is_stale(void **state)
 {
 	struct life *l = *state;
-	struct bytes note = {0};
+	struct bytes note = {};
 	char path[256];
 	uint64_t at;
 
@@ -891,7 +891,7 @@ static void
 segment_of_a_newer_format_is_refused(void **state)
 {
 	struct life *l = *state;
-	struct bytes data = {0};
+	struct bytes data = {};
 	char path[256];
 
 	store_close_log(&l->f);
@@ -911,7 +911,7 @@ static void
 later_sector_over_the_header_hides_no_whole_entry(void **state)
 {
 	struct life *l = *state;
-	struct bytes data = {0};
+	struct bytes data = {};
 	char path[256];
 	uint64_t end, at;
 
@@ -939,7 +939,7 @@ static void
 entries_that_a_wrong_start_value_hides_count_as_seen(void **state)
 {
 	struct life *l = *state;
-	struct bytes data = {0};
+	struct bytes data = {};
 	struct log_salvaged s;
 	char path[256];
 	uint64_t at;
@@ -1008,8 +1008,8 @@ last_write_is_lost_only_if_it_was_proven(void **state)
 	l->now.last = 2;
 	from = l->f.log->at;
 	write_from(l, 3, 10);
-	assert_int_equal(log_write(l->f.log, NULL, 0,
-				   &(struct log_placement){0}, &l->f.err),
+	assert_int_equal(log_write(l->f.log, nullptr, 0,
+				   &(struct log_placement){}, &l->f.err),
 			 RK_OK);
 	store_crash(&l->f);
 	clear_newest(l, from + 100, UINT64_MAX);
@@ -1022,7 +1022,7 @@ static void
 repair_that_a_crash_ended_is_done_again(void **state)
 {
 	struct life *l = *state;
-	struct bytes old = {0};
+	struct bytes old = {};
 	char path[256];
 
 	vote(l, 2);
@@ -1121,8 +1121,8 @@ damage_a_segment(struct life *l, struct prng *prng)
 static void
 expect_no_other_entry(struct life *l)
 {
-	struct bytes want = {0};
-	struct bytes got = {0};
+	struct bytes want = {};
+	struct bytes got = {};
 	rk_index i;
 
 	for (i = 1; i < l->now.last + 8; i++) {
@@ -1153,7 +1153,7 @@ random_damage_is_repaired_with_the_right_entries(void **state)
 	for (life = 0; life < unit_rounds(LIVES); life++) {
 		store_renew(&l->f);
 		store_reopen(&l->f);
-		l->now = (struct model){.last = 0};
+		l->now = (struct model){};
 		l->cut_at = 0;
 		for (i = 0; i < STEPS; i++) {
 			live_a_step(l, &prng);

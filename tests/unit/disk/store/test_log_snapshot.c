@@ -203,7 +203,7 @@ static void
 append_configuration(struct store_fixture *f, rk_term term)
 {
 	struct log_op op = {.first = f->last + 1, .count = 1};
-	struct bytes line = {0};
+	struct bytes line = {};
 
 	bytes_printf(&line,
 		     "{\"index\":%d,\"term\":%d,\"type\":\"configuration\","

@@ -132,7 +132,7 @@ append_sample(struct bytes *out, enum record_kind kind, uint64_t offset)
 		r.payload.len = 8;
 	if (kind == RECORD_BATCH_END || kind == RECORD_SEAL)
 		r.payload.len = 16;
-	if (r.payload.data == NULL)
+	if (r.payload.data == nullptr)
 		r.payload.data = id;
 	return record_append(out, &r, segment_seed(id), offset);
 }
@@ -140,7 +140,7 @@ append_sample(struct bytes *out, enum record_kind kind, uint64_t offset)
 static void
 record_comes_back_as_it_was(void **state)
 {
-	struct bytes data = {0};
+	struct bytes data = {};
 	struct segment_record r;
 	uint32_t crc;
 	int kind;
@@ -164,7 +164,7 @@ record_comes_back_as_it_was(void **state)
 static void
 f9_every_flipped_bit_of_every_kind_is_noticed(void **state)
 {
-	struct bytes data = {0};
+	struct bytes data = {};
 	struct segment_record r;
 	size_t bit;
 	int kind;
@@ -187,7 +187,7 @@ static void
 f17_record_at_another_place_is_none(void **state)
 {
 	uint8_t other[SEGMENT_ID_BYTES] = {1};
-	struct bytes data = {0};
+	struct bytes data = {};
 	struct segment_record r;
 
 	(void)state;
@@ -202,7 +202,7 @@ f17_record_at_another_place_is_none(void **state)
 static void
 record_cut_short_is_none(void **state)
 {
-	struct bytes data = {0};
+	struct bytes data = {};
 	struct segment_record r;
 	size_t len;
 
@@ -217,7 +217,7 @@ record_cut_short_is_none(void **state)
 static void
 zeros_are_no_record(void **state)
 {
-	uint8_t zeros[256] = {0};
+	uint8_t zeros[256] = {};
 	struct segment_record r;
 
 	(void)state;
@@ -236,7 +236,7 @@ record_behind_any_zeros_is_found(void **state)
 	int fd = memfd_create("segment", MFD_CLOEXEC);
 	struct segment_found found;
 	struct segment_reader reader;
-	struct bytes data = {0};
+	struct bytes data = {};
 	struct rk_error err;
 	uint64_t at;
 

@@ -46,7 +46,7 @@ look(const char *dir, struct digest *d, struct rk_error *err)
 	struct log_recovered r;
 	enum rk_code rc;
 
-	*d = (struct digest){0};
+	*d = (struct digest){};
 	rc = inspect_log_dir(dir, add_line, d, &r, err);
 	if (rc != RK_OK)
 		return rc;
@@ -59,7 +59,7 @@ static void
 fill(struct store_fixture *f)
 {
 	struct log_op vote = {.has_hard_state = true};
-	struct log_op cut = {.truncate_from = 0};
+	struct log_op cut = {};
 	rk_term term;
 
 	for (term = 1; term <= 4; term++) {
@@ -142,7 +142,7 @@ expect_refused(struct damage *d, enum rk_code code, const char *text)
 	struct digest found;
 
 	assert_int_equal(try_both(d, &found), code);
-	if (strstr(d->f.err.text, text) == NULL)
+	if (strstr(d->f.err.text, text) == nullptr)
 		fail_msg("%s\nshould have: %s", d->f.err.text, text);
 }
 
@@ -157,7 +157,7 @@ static void
 f9_every_flipped_byte_is_noticed_or_harmless(void **state)
 {
 	struct damage *d = *state;
-	struct bytes data = {0};
+	struct bytes data = {};
 	struct digest found;
 	struct rk_error err;
 	size_t sure;
@@ -193,7 +193,7 @@ static void
 f9_member_refuses_what_the_reader_refuses(void **state)
 {
 	struct damage *d = *state;
-	struct bytes data = {0};
+	struct bytes data = {};
 	struct digest found;
 	char path[256];
 	size_t i;
@@ -217,7 +217,7 @@ static void
 f13_segment_cut_short_is_refused(void **state)
 {
 	struct damage *d = *state;
-	struct bytes data = {0};
+	struct bytes data = {};
 	char path[256];
 	size_t i;
 
@@ -259,7 +259,7 @@ static void
 f13_copied_segment_is_refused(void **state)
 {
 	struct damage *d = *state;
-	struct bytes data = {0};
+	struct bytes data = {};
 	char path[256];
 	size_t i;
 
@@ -299,7 +299,7 @@ static void
 f13_empty_segment_is_refused(void **state)
 {
 	struct damage *d = *state;
-	struct bytes data = {0};
+	struct bytes data = {};
 	char path[256];
 	size_t i;
 
@@ -315,7 +315,7 @@ static void
 f13_extra_file_is_left_alone(void **state)
 {
 	struct damage *d = *state;
-	struct bytes data = {0};
+	struct bytes data = {};
 	struct digest found;
 	char path[256];
 
@@ -346,7 +346,7 @@ f15_segment_of_another_member_among_ours_is_refused(void **state)
 {
 	struct damage *d = *state;
 	struct store_fixture other;
-	struct bytes data = {0};
+	struct bytes data = {};
 	struct digest found;
 	char path[256];
 
@@ -370,7 +370,7 @@ static void
 f17_misdirected_write_is_refused(void **state)
 {
 	struct damage *d = *state;
-	struct bytes data = {0};
+	struct bytes data = {};
 	struct digest found;
 	char path[256];
 
@@ -388,7 +388,7 @@ d2_damage_after_the_start_is_noticed_by_the_read(void **state)
 {
 	struct damage *d = *state;
 	struct store_fixture *f = &d->f;
-	struct bytes out = {0};
+	struct bytes out = {};
 	const uint8_t *data;
 	char path[256];
 	rk_index end;
@@ -415,7 +415,7 @@ static void
 forge_head(struct damage *d, size_t i, struct segment_head *head,
 	   void (*change)(struct segment_head *head))
 {
-	struct bytes data = {0};
+	struct bytes data = {};
 	char path[256];
 
 	segment_path(d, i, path, sizeof path);
@@ -486,7 +486,7 @@ static void
 f13_copy_under_the_other_name_is_refused(void **state)
 {
 	struct damage *d = *state;
-	struct bytes data = {0};
+	struct bytes data = {};
 	char path[256];
 
 	segment_path(d, 0, path, sizeof path);
@@ -511,7 +511,7 @@ f13_names_that_are_nearly_those_of_segments_are_left_alone(void **state)
 		"00000000000000000001-00000000000000000001.sec",
 	};
 	struct damage *d = *state;
-	struct bytes data = {0};
+	struct bytes data = {};
 	char path[256];
 	size_t i;
 
@@ -538,9 +538,9 @@ d2_other_records_in_an_entrys_place_are_noticed_by_the_read(void **state)
 	struct damage *d = *state;
 	struct store_fixture *f = &d->f;
 	const struct log_extent *e;
-	struct bytes data = {0};
-	struct bytes out = {0};
-	struct bytes forged = {0};
+	struct bytes data = {};
+	struct bytes out = {};
+	struct bytes forged = {};
 	char path[256];
 	rk_index end;
 	size_t i;

@@ -47,7 +47,7 @@ add_lines(struct forged *s, rk_index index, const struct bytes *lines)
 static void
 add_entry(struct forged *s, rk_index index, rk_term term)
 {
-	struct bytes line = {0};
+	struct bytes line = {};
 
 	store_line(&line, index, term, 1);
 	add_lines(s, index, &line);
@@ -67,7 +67,7 @@ add_hard_state(struct forged *s, rk_term term)
 static void
 end_batch(struct forged *s, uint32_t records)
 {
-	uint8_t payload[16] = {0};
+	uint8_t payload[16] = {};
 
 	bytes_put_u32(payload + 8, records);
 	bytes_put_u32(payload + 12, s->crc32c);
@@ -130,7 +130,7 @@ count_line(void *context, struct slice line)
 static void
 expect(struct forged *s, enum rk_code code, uint64_t count, const char *why)
 {
-	struct log_recovered r = {.count = 0};
+	struct log_recovered r = {};
 	uint64_t visited = 0;
 	char path[256];
 
@@ -140,7 +140,7 @@ expect(struct forged *s, enum rk_code code, uint64_t count, const char *why)
 		inspect_log_file(path, count_line, &visited, &r, &s->f.err),
 		code);
 	assert_int_equal(visited, count);
-	if (code != RK_OK && strstr(s->f.err.text, why) == NULL)
+	if (code != RK_OK && strstr(s->f.err.text, why) == nullptr)
 		fail_msg("%s\nshould have: %s", s->f.err.text, why);
 	log_recovered_close(&r);
 }
@@ -199,7 +199,7 @@ record_whose_lines_are_not_as_it_says_is_refused(void **state)
 		{3, 3, "", "(index 4)"},     {4, 5, "", "(index 3)"},
 	};
 	struct forged *s = *state;
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	size_t i;
 
 	add_lines(s, 3, &lines); /* None at all. */
@@ -224,7 +224,7 @@ static void
 long_lines_may_share_a_record(void **state)
 {
 	struct forged *s = *state;
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	rk_index i;
 
 	for (i = 3; i < 7; i++)

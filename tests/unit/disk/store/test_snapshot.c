@@ -39,7 +39,7 @@ make_header(rk_index index, rk_term term, const struct bytes *payload)
 static void
 take(struct store_fixture *f, rk_index index, rk_term term)
 {
-	struct bytes payload = {0};
+	struct bytes payload = {};
 	struct snapshot_header h;
 	char path[256];
 	rk_index i;
@@ -61,8 +61,8 @@ static void
 header_comes_back_as_it_was(void **state)
 {
 	struct store_fixture *f = *state;
-	struct bytes payload = {0};
-	struct bytes line = {0};
+	struct bytes payload = {};
+	struct bytes line = {};
 	struct snapshot_header h = make_header(9, 3, &payload);
 	struct snapshot_header back;
 	json_t *json;
@@ -98,8 +98,8 @@ header_of_no_sessions_comes_back_without(void **state)
 {
 	static const char *const sessions[] = {"", "[17]"};
 	struct store_fixture *f = *state;
-	struct bytes payload = {0};
-	struct bytes line = {0};
+	struct bytes payload = {};
+	struct bytes line = {};
 	struct snapshot_header h = make_header(9, 3, &payload);
 	struct snapshot_header back;
 	size_t i;
@@ -124,8 +124,8 @@ static void
 f12_every_flipped_byte_of_a_header_is_refused(void **state)
 {
 	struct store_fixture *f = *state;
-	struct bytes payload = {0};
-	struct bytes line = {0};
+	struct bytes payload = {};
+	struct bytes line = {};
 	struct snapshot_header h = make_header(9, 3, &payload);
 	struct snapshot_header back;
 	size_t i;
@@ -285,7 +285,7 @@ files_that_are_no_snapshots_are_left_alone(void **state)
 	};
 	struct store_fixture *f = *state;
 	struct snapshot_header *list;
-	struct bytes nothing = {0};
+	struct bytes nothing = {};
 	size_t count;
 	char *path;
 	size_t i;
@@ -315,7 +315,7 @@ transfer(struct store_fixture *f, struct store_fixture *to, struct log_end last,
 {
 	struct snapshot_source *source;
 	struct snapshot_sink *sink;
-	struct bytes piece = {0};
+	struct bytes piece = {};
 	uint64_t at;
 	enum rk_code rc = RK_OK;
 
@@ -324,7 +324,7 @@ transfer(struct store_fixture *f, struct store_fixture *to, struct log_end last,
 	assert_int_equal(snapshot_sink_open(to->dir, last,
 					    snapshot_source_bytes(source),
 					    snapshot_source_crc32c(source),
-					    NULL, &sink, &to->err),
+					    nullptr, &sink, &to->err),
 			 RK_OK);
 	while (rc == RK_OK && (at = snapshot_sink_offset(sink)) <
 				      snapshot_source_bytes(source)) {
@@ -382,7 +382,7 @@ s3_s4_fault_s12_sink_resumes_and_takes_repeated_pieces(void **state)
 	struct snapshot_source *source;
 	struct snapshot_sink *sink;
 	struct snapshot_header h;
-	struct bytes all = {0};
+	struct bytes all = {};
 	uint64_t total;
 	uint32_t crc;
 	size_t head;
@@ -398,7 +398,7 @@ s3_s4_fault_s12_sink_resumes_and_takes_repeated_pieces(void **state)
 		RK_OK);
 	assert_int_equal(all.len, total);
 	assert_int_equal(crc32c(0, all.data, all.len), crc);
-	assert_int_equal(snapshot_sink_open(to.dir, last, total, crc, NULL,
+	assert_int_equal(snapshot_sink_open(to.dir, last, total, crc, nullptr,
 					    &sink, &to.err),
 			 RK_OK);
 	head = (size_t)((uint8_t *)memchr(all.data, '\n', all.len) + 1 -
@@ -414,7 +414,7 @@ s3_s4_fault_s12_sink_resumes_and_takes_repeated_pieces(void **state)
 		RK_REJECTED);
 	assert_int_equal(snapshot_sink_finish(sink, &h, &to.err), RK_REJECTED);
 	snapshot_sink_free(sink);
-	assert_int_equal(snapshot_sink_open(to.dir, last, total, crc, NULL,
+	assert_int_equal(snapshot_sink_open(to.dir, last, total, crc, nullptr,
 					    &sink, &to.err),
 			 RK_OK);
 	assert_int_equal(snapshot_sink_offset(sink), 0);
@@ -461,7 +461,7 @@ fault_s12_sink_takes_no_part_of_another_snapshot(void **state)
 	for (i = 0; i < LEN(other); i++) {
 		assert_int_equal(
 			snapshot_sink_open(f->dir, (struct log_end){50, 4},
-					   1000, 7, NULL, &sink, &f->err),
+					   1000, 7, nullptr, &sink, &f->err),
 			RK_OK);
 		assert_int_equal(snapshot_sink_offset(sink), 0);
 		assert_int_equal(snapshot_sink_write(sink, 0,
@@ -469,9 +469,10 @@ fault_s12_sink_takes_no_part_of_another_snapshot(void **state)
 						     &f->err),
 				 RK_OK);
 		snapshot_sink_free(sink);
-		assert_int_equal(snapshot_sink_open(
-					 f->dir, other[i].last, other[i].total,
-					 other[i].crc32c, NULL, &sink, &f->err),
+		assert_int_equal(snapshot_sink_open(f->dir, other[i].last,
+						    other[i].total,
+						    other[i].crc32c, nullptr,
+						    &sink, &f->err),
 				 RK_OK);
 		assert_int_equal(snapshot_sink_offset(sink), 0);
 		snapshot_sink_free(sink);
@@ -487,7 +488,7 @@ f20_damaged_transfer_is_never_installed(void **state)
 	struct snapshot_source *source;
 	struct snapshot_sink *sink;
 	struct snapshot_header h;
-	struct bytes all = {0};
+	struct bytes all = {};
 	size_t skipped;
 	size_t i;
 	enum rk_code rc;
@@ -503,8 +504,8 @@ f20_damaged_transfer_is_never_installed(void **state)
 		all.data[i] ^= 0x20;
 		assert_int_equal(
 			snapshot_sink_open(to.dir, last, all.len,
-					   snapshot_source_crc32c(source), NULL,
-					   &sink, &to.err),
+					   snapshot_source_crc32c(source),
+					   nullptr, &sink, &to.err),
 			RK_OK);
 		assert_int_equal(snapshot_sink_offset(sink), 0);
 		rc = snapshot_sink_write(
@@ -529,7 +530,7 @@ f12_payload_cut_short_is_not_sent(void **state)
 	struct store_fixture *f = *state;
 	struct log_end last = {5, 4};
 	struct snapshot_source *source;
-	struct bytes all = {0};
+	struct bytes all = {};
 	char *path;
 
 	assert_int_equal(snapshot_source_open(f->dir, last, &source, &f->err),

@@ -23,7 +23,7 @@ static enum rk_code
 take(struct store_fixture *f, rk_index index)
 {
 	static const char payload[] = "some lines\nof history\n";
-	struct bytes data = {0};
+	struct bytes data = {};
 	struct snapshot_header h = {
 		.cluster = "00000000005c1e00",
 		.meta = {.last = {index, 1}},
@@ -161,7 +161,7 @@ send(struct store_fixture *f)
 	return sent;
 }
 
-/* Of the member that receives; `path` NULL: none. */
+/* Of the member that receives; `path` null: none. */
 static struct snapshot_history own;
 
 static enum rk_code
@@ -176,7 +176,7 @@ receive(struct store_fixture *f, const struct sent *sent)
 	if (own.path)
 		own.parts = sample_parts(own.path);
 	rc = snapshot_sink_open(f->dir, sent->last, all->len, sent->crc32c,
-				own.path ? &own : NULL, &sink, &f->err);
+				own.path ? &own : nullptr, &sink, &f->err);
 	parts_close(&own.parts);
 	if (rc != RK_OK)
 		return rc;
@@ -204,7 +204,7 @@ leave_nothing(struct store_fixture *f, const struct sent *sent)
 static void
 leave_parts(struct store_fixture *f, const struct sent *sent)
 {
-	struct bytes data = {.data = NULL};
+	struct bytes data = {};
 	const uint8_t *payload = memchr(sent->all.data, '\n', sent->all.len);
 	char *other = file_path(f->dir, "snapshot/49-1.part");
 	char *none = file_path(f->dir, "snapshot/part");
@@ -228,7 +228,7 @@ static void
 leave_history(struct store_fixture *f, const struct sent *sent)
 {
 	const uint8_t *payload = memchr(sent->all.data, '\n', sent->all.len);
-	struct bytes data = {.data = NULL};
+	struct bytes data = {};
 
 	own.path = file_path(f->dir, "history");
 	own.bytes = OWN_BYTES;
@@ -243,7 +243,7 @@ static void
 history_is_there(const struct sent *sent)
 {
 	const uint8_t *payload = memchr(sent->all.data, '\n', sent->all.len);
-	struct bytes now = {.data = NULL};
+	struct bytes now = {};
 
 	if (!own.path)
 		return;
@@ -253,7 +253,7 @@ history_is_there(const struct sent *sent)
 	assert_memory_equal(now.data, payload + 1, OWN_BYTES);
 	bytes_close(&now);
 	mem_free((void *)(uintptr_t)own.path);
-	own.path = NULL;
+	own.path = nullptr;
 }
 
 static void
@@ -351,7 +351,7 @@ f6_unreadable_payload_is_not_sent(void **state)
 	struct store_fixture *f = *state;
 	struct log_end last = {50, 1};
 	struct snapshot_source *source;
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 
 	begin(f);
 	assert_int_equal(take(f, 50), RK_OK);
@@ -362,7 +362,7 @@ f6_unreadable_payload_is_not_sent(void **state)
 		snapshot_source_read(source, 0, SIZE_MAX / 2, &out, &f->err),
 		RK_FAILED);
 	snapshot_source_free(source);
-	snapshot_source_free(NULL);
+	snapshot_source_free(nullptr);
 	bytes_close(&out);
 }
 
@@ -428,7 +428,7 @@ d3_what_is_trusted_is_read_from_the_disk(void **state)
 	assert_int_equal(receive(f, &sent), RK_OK);
 	assert_int_equal(fault.drops, 1);
 	mem_free((void *)(uintptr_t)own.path);
-	own.path = NULL;
+	own.path = nullptr;
 	bytes_close(&sent.all);
 }
 

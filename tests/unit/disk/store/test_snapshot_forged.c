@@ -99,8 +99,8 @@ decode(const struct bytes *line, struct rk_error *err)
 static void
 forged_headers_are_refused_for_what_is_wrong(void **state)
 {
-	struct bytes sound = {.data = NULL};
-	struct bytes forged = {.data = NULL};
+	struct bytes sound = {};
+	struct bytes forged = {};
 	const char *text;
 	const char *at;
 	struct rk_error err;
@@ -122,7 +122,7 @@ forged_headers_are_refused_for_what_is_wrong(void **state)
 		bytes_printf(&forged, CRC_KEY "%lu}\n",
 			     (unsigned long)crc32c(0, forged.data, forged.len));
 		assert_int_equal(decode(&forged, &err), RK_CORRUPT);
-		if (strstr(err.text, f->said) == NULL)
+		if (strstr(err.text, f->said) == nullptr)
 			fail_msg("%s for %s", err.text, f->by);
 	}
 	bytes_close(&sound);
@@ -141,7 +141,7 @@ lines_that_are_no_headers_are_refused(void **state)
 					    "{\"header_crc32c\":0}\n",
 					    CRC_KEY "99999999999}\n",
 					    "x" CRC_KEY "0}\n"};
-	struct bytes line = {.data = NULL};
+	struct bytes line = {};
 	struct rk_error err;
 	size_t i;
 

@@ -24,7 +24,7 @@ entries(struct bytes *out, rk_index last)
 }
 
 /* Take one of the entries up to `last`, of which `gone` bytes are forgotten.
- * The payload is in the file `data`, or in DIR/history if that is NULL. */
+ * The payload is in the file `data`, or in DIR/history if that is null. */
 static void
 take(struct store_fixture *f, rk_index last, size_t gone, const char *data)
 {
@@ -36,7 +36,7 @@ take(struct store_fixture *f, rk_index last, size_t gone, const char *data)
 									{1}}}}},
 		.machine = "log",
 	};
-	struct bytes text = {0};
+	struct bytes text = {};
 
 	entries(&text, last);
 	if (gone > 0)
@@ -47,7 +47,7 @@ take(struct store_fixture *f, rk_index last, size_t gone, const char *data)
 	h.crc32c = crc32c(0, text.data, text.len);
 	bytes_append_text(&h.addresses, "{}");
 	bytes_append_text(&h.sessions, "[]");
-	if (data != NULL)
+	if (data != nullptr)
 		store_write_file(data, &text);
 	assert_int_equal(snapshot_take(f->dir, data, &h, &f->err), RK_OK);
 	snapshot_header_close(&h);
@@ -60,14 +60,14 @@ take_two(struct store_fixture *f)
 {
 	struct beginning whole = {.index = 1};
 	char *data = file_path(f->dir, "history.ndjson");
-	struct bytes all = {0};
+	struct bytes all = {};
 
 	take(f, 20, 0, data);
 	entries(&all, 30);
 	store_write_file(data, &all);
 	assert_int_equal(history_files_adopt(f->dir, data, &whole, &f->err),
 			 RK_OK);
-	take(f, 30, FORGOTTEN_BYTES, NULL);
+	take(f, 30, FORGOTTEN_BYTES, nullptr);
 	bytes_close(&all);
 	mem_free(data);
 }
@@ -126,8 +126,8 @@ count_headers(struct store_fixture *f)
 
 	assert_int_equal(file_list(snapshots, &names, &count, &f->err), RK_OK);
 	for (i = 0; i < count; i++)
-		headers += strstr(names[i], ".json") != NULL &&
-			   strstr(names[i], ".tmp") == NULL;
+		headers += strstr(names[i], ".json") != nullptr &&
+			   strstr(names[i], ".tmp") == nullptr;
 	file_list_free(names, count);
 	mem_free(snapshots);
 	return headers;
@@ -191,9 +191,9 @@ static struct snapshot_sink *
 receive(struct store_fixture *f, const struct bytes *sent, uint32_t crc)
 {
 	struct beginning whole = {.index = 1};
-	struct snapshot_history own = {.path = NULL};
+	struct snapshot_history own = {};
 	struct snapshot_sink *sink;
-	struct bytes text = {0};
+	struct bytes text = {};
 
 	entries(&text, 30);
 	own.bytes = text.len;
@@ -219,7 +219,7 @@ static void
 received_entries_stay_if_their_header_is_in_place(void **state)
 {
 	struct store_fixture *f = *state;
-	struct bytes sent = {0};
+	struct bytes sent = {};
 	uint32_t crc = send(f, &sent);
 	struct snapshot_sink *sink;
 	struct snapshot_header h;

@@ -85,7 +85,7 @@ open_behind(struct transfer *t, struct log_end announced, uint64_t total,
 static void
 open_sink(struct transfer *t, struct log_end announced, uint64_t total)
 {
-	open_behind(t, announced, total, NULL);
+	open_behind(t, announced, total, nullptr);
 }
 
 static enum rk_code
@@ -284,7 +284,7 @@ own_history(struct transfer *t, char of, size_t len)
 static void
 own_close(struct own *own)
 {
-	struct bytes now = {.data = NULL};
+	struct bytes now = {};
 
 	store_read_file(own->path, &now);
 	assert_true(now.len >= own->data.len);

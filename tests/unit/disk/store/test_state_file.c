@@ -83,7 +83,7 @@ damaged_or_cut_file_is_refused(void **state)
 {
 	struct store_fixture *f = *state;
 	char path[256], text[64];
-	struct bytes whole = {0};
+	struct bytes whole = {};
 	struct state_head head;
 	size_t i;
 

@@ -38,7 +38,7 @@ static void
 note_term(struct member *m)
 {
 	struct log_op op = {.has_hard_state = true, .hard_state.term = 1};
-	struct log_placement placement = {.count = 0};
+	struct log_placement placement = {};
 	struct rk_error err;
 
 	assert_int_equal(log_write(m->log, &op, 1, &placement, &err), RK_OK);
@@ -51,7 +51,7 @@ note_term(struct member *m)
 static void
 write_directory(struct member *m)
 {
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	char session[24];
 	rk_index i;
 

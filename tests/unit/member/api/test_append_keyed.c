@@ -215,7 +215,7 @@ static void
 lock_waits_for_leases_that_are_written_again(void **state)
 {
 	struct alone *f = *state;
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	unsigned i;
 
 	for (i = 0; i < LIMIT_LEASES; i++)
@@ -243,7 +243,7 @@ static void
 entries_without_leases_leave_room_for_them(void **state)
 {
 	struct alone *f = *state;
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	unsigned i;
 
 	for (i = 0; i < PLAIN_LEASES; i++)

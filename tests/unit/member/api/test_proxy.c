@@ -127,7 +127,7 @@ __wrap_inbound_method(const struct inbound_request *r)
 const char *
 __wrap_inbound_url(const struct inbound_request *r)
 {
-	if (find(r)->take != NULL)
+	if (find(r)->take != nullptr)
 		return find(r)->take;
 	return find(r)->entry ? "/v1/log" : "/v1/recent?level=leader";
 }
@@ -135,7 +135,7 @@ __wrap_inbound_url(const struct inbound_request *r)
 const char *
 __wrap_inbound_query(const struct inbound_request *r, const char *name)
 {
-	return strstr(__wrap_inbound_url(r), name) != NULL ? "1s" : NULL;
+	return strstr(__wrap_inbound_url(r), name) != nullptr ? "1s" : nullptr;
 }
 
 const char *
@@ -143,7 +143,7 @@ __wrap_inbound_header(const struct inbound_request *r, const char *name)
 {
 	if (strcmp(name, "Raft-Wait-Ms") == 0)
 		return find(r)->wait_ms;
-	return strcmp(name, "Idempotency-Key") == 0 ? find(r)->key : NULL;
+	return strcmp(name, "Idempotency-Key") == 0 ? find(r)->key : nullptr;
 }
 
 enum who_scope
@@ -234,7 +234,7 @@ const char *
 __wrap_outbound_reply_header(const struct outbound_call *call, const char *name)
 {
 	(void)call;
-	return strcmp(name, "Raft-Node") == 0 && !is_stranger ? "2" : NULL;
+	return strcmp(name, "Raft-Node") == 0 && !is_stranger ? "2" : nullptr;
 }
 
 /* A call is known by its place in `calls`, from 1 on. */
@@ -295,7 +295,7 @@ answer(size_t call, int status, const char *text)
 {
 	const struct outbound_request *request = &calls[call];
 
-	request->done(request->user, NULL,
+	request->done(request->user, nullptr,
 		      &(struct outbound_reply){
 			      .outcome = OUTBOUND_OK,
 			      .status = status,
@@ -346,7 +346,7 @@ ask(struct node *n, uintptr_t r, const char *entry)
 {
 	asked[r].entry = entry;
 	asked[r].len = strlen(entry);
-	proxy_handle(n, (struct inbound_request *)r, NULL);
+	proxy_handle(n, (struct inbound_request *)r, nullptr);
 }
 
 static void
@@ -355,10 +355,10 @@ new_leader_gets_all_that_wait(void **state)
 	struct node *n = *state;
 	uintptr_t call;
 
-	proxy_handle(n, (struct inbound_request *)1, NULL);
+	proxy_handle(n, (struct inbound_request *)1, nullptr);
 	proxy_tick(n);
 	assert_int_equal(call_count, 1);
-	proxy_handle(n, (struct inbound_request *)2, NULL);
+	proxy_handle(n, (struct inbound_request *)2, nullptr);
 	/* The first request waits again, behind the second one. */
 	leader = 3;
 	proxy_tick(n);
@@ -405,7 +405,7 @@ special_requests_go_alone(void **state)
 	ask(n, 2, "two");
 	asked[3].entry = "a\0b";
 	asked[3].len = 3;
-	proxy_handle(n, (struct inbound_request *)3, NULL);
+	proxy_handle(n, (struct inbound_request *)3, nullptr);
 	proxy_tick(n);
 	assert_int_equal(call_count, 3);
 	for (i = 0; i < 3; i++) {
@@ -556,7 +556,7 @@ impatient_request_is_sent_once(void **state)
 	proxy_tick(n);
 	assert_int_equal(call_count, 1);
 	calls[0].done(
-		calls[0].user, NULL,
+		calls[0].user, nullptr,
 		&(struct outbound_reply){.outcome = OUTBOUND_UNREACHABLE});
 	n->now_ms += 1000;
 	proxy_tick(n);
@@ -573,13 +573,13 @@ reply_of_a_stranger_is_not_passed_on(void **state)
 	is_stranger = true;
 	ask(n, 1, "one");
 	proxy_tick(n);
-	calls[0].done(calls[0].user, NULL, &reply);
+	calls[0].done(calls[0].user, nullptr, &reply);
 	assert_int_equal(asked[1].status, 0);
 	n->now_ms += 100;
 	proxy_tick(n);
 	assert_int_equal(call_count, 2);
 	reply.status = 200;
-	calls[1].done(calls[1].user, NULL, &reply);
+	calls[1].done(calls[1].user, nullptr, &reply);
 	assert_int_equal(asked[1].status, -1);
 	is_stranger = false;
 }
@@ -597,7 +597,7 @@ take(struct node *n, uintptr_t r, const char *url)
 static void
 end_call(size_t call, enum outbound_outcome outcome)
 {
-	calls[call].done(calls[call].user, NULL,
+	calls[call].done(calls[call].user, nullptr,
 			 &(struct outbound_reply){.outcome = outcome});
 }
 

@@ -112,7 +112,7 @@ query(void *user, const void *question, size_t len, struct rk_replies *reply,
       struct rk_error *err)
 {
 	struct machine *m = user;
-	struct bytes out = {0};
+	struct bytes out = {};
 	const char *text = question;
 
 	if (len == 5 && memcmp(text, "wrong", 5) == 0) {
@@ -220,7 +220,7 @@ start(struct fixture *f, const struct rk_machine *machine)
 	for (i = 0; i < LEN(f->clients); i++)
 		http_connect(&f->http, &f->clients[i]);
 	while (!node_is_leader(f->node))
-		pass(f, NULL);
+		pass(f, nullptr);
 }
 
 static void
@@ -240,8 +240,8 @@ setup(void **state)
 
 	f->dir = sample_dir();
 	f->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	pthread_mutex_init(&f->m.lock, NULL);
-	pthread_cond_init(&f->m.change, NULL);
+	pthread_mutex_init(&f->m.lock, nullptr);
+	pthread_cond_init(&f->m.change, nullptr);
 	f->machine = (struct rk_machine){.user = &f->m,
 					 .begin = begin,
 					 .apply = apply,
@@ -272,7 +272,7 @@ teardown(void **state)
 static void
 say(struct fixture *f, size_t i, const char *what, struct slice body)
 {
-	struct bytes text = {0};
+	struct bytes text = {};
 	size_t len = strcspn(what, "\n");
 
 	f->clients[i].got.len = 0;
@@ -301,7 +301,7 @@ hear(struct fixture *f, size_t i)
 static int
 ask(struct fixture *f, size_t i, const char *what)
 {
-	say(f, i, what, (struct slice){0});
+	say(f, i, what, (struct slice){});
 	return hear(f, i);
 }
 
@@ -326,7 +326,7 @@ wait_for_held(struct fixture *f, unsigned count)
 
 	while (count_held(f) != count) {
 		assert_true(clock_now_ms() < until_ms);
-		pass(f, NULL);
+		pass(f, nullptr);
 	}
 }
 
@@ -336,7 +336,7 @@ run_for(struct fixture *f, uint64_t ms)
 	uint64_t until_ms = clock_now_ms() + ms;
 
 	while (clock_now_ms() < until_ms)
-		pass(f, NULL);
+		pass(f, nullptr);
 }
 
 /* Have as many clients ask as there are places; the machine holds them. */
@@ -346,7 +346,7 @@ fill_places(struct fixture *f)
 	size_t i;
 
 	for (i = 0; i < PLACES; i++)
-		say(f, i, "GET /v1/query?q=hold", (struct slice){0});
+		say(f, i, "GET /v1/query?q=hold", (struct slice){});
 	wait_for_held(f, PLACES);
 }
 
@@ -372,7 +372,7 @@ answer_knows_of_all_that_was_acknowledged(void **state)
 static void
 question_may_be_a_body_of_any_bytes(void **state)
 {
-	struct bytes most = {0};
+	struct bytes most = {};
 	struct fixture *f = *state;
 
 	say(f, 0, "POST /v1/query",
@@ -414,14 +414,14 @@ member_without_such_a_machine_says_how_to_start_it(void **state)
 	struct fixture *f = *state;
 	struct rk_machine mute = f->machine;
 
-	mute.query = NULL;
+	mute.query = nullptr;
 	end(f);
 	start(f, &mute);
 	assert_int_equal(ask(f, 0, "GET /v1/query?q=a"), 404);
 	assert_said(f, 0, "takes no questions");
 	assert_said(f, 0, "--query=COMMAND");
 	end(f);
-	start(f, NULL);
+	start(f, nullptr);
 	assert_int_equal(ask(f, 0, "GET /v1/query?q=a"), 404);
 	assert_said(f, 0, "no machine");
 }
@@ -430,9 +430,9 @@ static void
 who_may_read_may_ask(void **state)
 {
 	(void)state;
-	assert_int_equal(api_route(NULL, INBOUND_GET, "/v1/query").scope,
+	assert_int_equal(api_route(nullptr, INBOUND_GET, "/v1/query").scope,
 			 SCOPE_READ);
-	assert_int_equal(api_route(NULL, INBOUND_POST, "/v1/query").scope,
+	assert_int_equal(api_route(nullptr, INBOUND_POST, "/v1/query").scope,
 			 SCOPE_READ);
 }
 
@@ -448,7 +448,7 @@ question_waits_until_the_machine_has_done_all_entries(void **state)
 	hold_entries(f, true);
 	say(f, 0, "POST /v1/log", (struct slice){(const uint8_t *)"two", 3});
 	while (machine_applied(f->node->machine) < 3)
-		pass(f, NULL);
+		pass(f, nullptr);
 	assert_int_equal(ask(f, 1, impatient), 503);
 	assert_said(f, 1, "the machine has not done all entries yet");
 	assert_int_equal(ask(f, 1, "GET /v1/query?q=a&level=stale"), 200);
@@ -456,7 +456,7 @@ question_waits_until_the_machine_has_done_all_entries(void **state)
 	assert_said(f, 1, "Raft-Level: stale\r\n");
 	assert_int_equal(http_count(&f->clients[1], "Raft-Stale-Ms: 0\r\n"), 0);
 	assert_said(f, 1, "Raft-Index: 2\r\n");
-	say(f, 1, "GET /v1/query?q=a", (struct slice){0});
+	say(f, 1, "GET /v1/query?q=a", (struct slice){});
 	run_for(f, 50);
 	hold_entries(f, false);
 	assert_int_equal(hear(f, 1), 200);
@@ -470,7 +470,7 @@ slow_questions_delay_nothing_but_further_ones(void **state)
 	struct fixture *f = *state;
 
 	fill_places(f);
-	say(f, PLACES, "GET /v1/query?q=a", (struct slice){0});
+	say(f, PLACES, "GET /v1/query?q=a", (struct slice){});
 	assert_int_equal(post(f, PLACES + 1, "POST /v1/log", "one"), 200);
 	assert_int_equal(ask(f, PLACES + 1, "GET /v1/log"), 200);
 	run_for(f, LEFT_MS);
@@ -506,7 +506,7 @@ answer_is_void_if_the_machine_began_anew(void **state)
 	struct fixture *f = *state;
 
 	assert_int_equal(post(f, 0, "POST /v1/log", "one"), 200);
-	say(f, 0, "GET /v1/query?q=hold", (struct slice){0});
+	say(f, 0, "GET /v1/query?q=hold", (struct slice){});
 	wait_for_held(f, 1);
 	pthread_mutex_lock(&f->m.lock);
 	f->m.fails = true;
@@ -527,7 +527,7 @@ member_ends_while_questions_are_under_way(void **state)
 	size_t i;
 
 	fill_places(f);
-	say(f, PLACES, "GET /v1/query?q=a", (struct slice){0});
+	say(f, PLACES, "GET /v1/query?q=a", (struct slice){});
 	run_for(f, 50);
 	server_close(f->node);
 	for (i = 0; i <= PLACES; i++) {

@@ -51,7 +51,7 @@ hurry_until(struct alone *f, const struct http_client *c, const char *text)
 	size_t i;
 
 	for (i = 0; i < ALONE_PATIENCE_PASSES; i++) {
-		if (c->got.len > 0 && strstr(http_text(c), text) != NULL)
+		if (c->got.len > 0 && strstr(http_text(c), text) != nullptr)
 			return;
 		alone_hurry(f);
 	}
@@ -98,7 +98,7 @@ partial_search_continues_where_it_was(void **state)
 		before = next;
 		next = strtoul(strstr(http_text(&f->clients[0]), "Raft-Next:") +
 				       strlen("Raft-Next:"),
-			       NULL, 10);
+			       nullptr, 10);
 		assert_true(next > before);
 		requests++;
 	} while (alone_has_said(f, "\r\n\r\n" MORE_LINE));

@@ -60,12 +60,12 @@ has_copy(const char *patterns, const char *key)
 				 .data = "x",
 				 .len = 1};
 	struct line_keyed keyed = {.key = slice_of(key)};
-	struct bytes text = {0}, data = {0};
+	struct bytes text = {}, data = {};
 	struct rk_error err;
 	struct line line;
 	bool has;
 
-	line_encode_keyed(&text, &entry, key[0] != '\0' ? &keyed : NULL);
+	line_encode_keyed(&text, &entry, key[0] != '\0' ? &keyed : nullptr);
 	assert_true(line_scan(text.data, text.len, true, &line));
 	older_copy_encode(&line, &data);
 	keyed = (struct line_keyed){.key = slice_of(RK_KEPT_KEY), .was = 7};
@@ -75,7 +75,7 @@ has_copy(const char *patterns, const char *key)
 	text.len = 0;
 	line_encode_keyed(&text, &entry, &keyed);
 	assert_true(line_scan(text.data, text.len, true, &line));
-	has = rights_allow_line(NULL, patterns, &line, &err) == RK_OK;
+	has = rights_allow_line(nullptr, patterns, &line, &err) == RK_OK;
 	bytes_close(&text);
 	bytes_close(&data);
 	return has;

@@ -56,7 +56,7 @@ __wrap_outbound_start(struct outbound *out,
 	assert_string_equal(request->headers[0], "Raft-Cluster: 123abc");
 	did.question = *request;
 	did.questions++;
-	return NULL;
+	return nullptr;
 }
 
 /* Each second viewer has a browser. */
@@ -116,14 +116,14 @@ viewers_share_the_questions_and_the_page(void **state)
 		page_handle(n, (struct inbound_request *)i);
 	assert_int_equal(did.questions, 1);
 	assert_int_equal(did.answers, 0);
-	did.question.done(did.question.user, NULL, &silence);
+	did.question.done(did.question.user, nullptr, &silence);
 	assert_int_equal(did.questions, 1);
 	assert_int_equal(did.answers, VIEWERS);
 	assert_int_equal(did.written, 1);
 	/* The next one has to see what is new. */
 	page_handle(n, (struct inbound_request *)2);
 	assert_int_equal(did.questions, 2);
-	did.question.done(did.question.user, NULL, &silence);
+	did.question.done(did.question.user, nullptr, &silence);
 	assert_int_equal(did.written, 2);
 	pages_close(n);
 	mem_free(n);

@@ -67,7 +67,7 @@ look(struct fixture *f, bool is_free)
 	size_t i;
 
 	for (i = 0; i < WAITERS; i++) {
-		if (f->places[i].line == NULL || f->has_left[i] ||
+		if (f->places[i].line == nullptr || f->has_left[i] ||
 		    !wait_order_is_called(&f->node, &f->places[i], is_free))
 			continue;
 		called = 10 * called + f->places[i].ticket;

@@ -50,7 +50,7 @@ node_with(size_t count, struct hard_state hard_state, uint64_t entries)
 				   .runs = &run,
 				   .run_count = entries > 0,
 				   .commit = entries / 2 + entries % 2};
-	struct addresses a = {.count = 0};
+	struct addresses a = {};
 
 	while (start.initial.voters.count < count) {
 		rk_id id = ++start.initial.voters.count;
@@ -229,11 +229,11 @@ each_configuration_names_the_directories_that_have_replied(void **state)
 	const struct configuration only_2 = {
 		.voters = {.count = 1, .ids = {2}}};
 	struct node *n = node_of(3);
-	struct bytes text = {0};
+	struct bytes text = {};
 
 	(void)state;
 	assert_true(incarnations_accept_reply(n, &pm));
-	members_encode_own(n, &only_2, NULL, &text);
+	members_encode_own(n, &only_2, nullptr, &text);
 	assert_non_null(memmem(text.data, text.len, OTHER, strlen(OTHER)));
 	bytes_close(&text);
 	node_end_of(n);
@@ -361,7 +361,7 @@ entry_of_another_log_is_told_by_its_time(void **state)
 		/* It may be the leader that is wrong. */
 		assert_int_equal(standing_of(n), STANDING_MEMBER);
 		assert_true(incarnations_try_campaign(n));
-		assert_int_equal(trouble(n) != NULL, rows[i].refused);
+		assert_int_equal(trouble(n) != nullptr, rows[i].refused);
 		assert_int_equal(diverged_take_misled(n), rows[i].refused);
 		assert_false(diverged_take_misled(n));
 		node_end_of(n);
@@ -429,8 +429,8 @@ committed_entries_that_the_leader_lacks_are_named(void **state)
 		{{0, 0}, "entries 1 to 3;"},
 		{{2, 7}, "entries 3 to 3;"},
 		{{3, 8}, "entries up to 3;"},
-		{{3, 7}, NULL}, /* The rest is not committed. */
-		{{4, 8}, NULL},
+		{{3, 7}, nullptr}, /* The rest is not committed. */
+		{{4, 8}, nullptr},
 	};
 	size_t i;
 
@@ -439,7 +439,7 @@ committed_entries_that_the_leader_lacks_are_named(void **state)
 		struct node *n = node_of(3);
 
 		assert_int_equal(refuses_entries(n, rows[i].prev),
-				 rows[i].named != NULL);
+				 rows[i].named != nullptr);
 		if (rows[i].named)
 			assert_non_null(strstr(trouble(n), rows[i].named));
 		else

@@ -280,18 +280,18 @@ static void
 each_majority_has_a_data_member(void **state)
 {
 	static const char *const cases[][3] = {
-		{"DD-", "DDw", NULL},
-		{"DDw", "DDW", NULL},
-		{"D--", "D-w", NULL},
+		{"DD-", "DDw", nullptr},
+		{"DDw", "DDW", nullptr},
+		{"D--", "D-w", nullptr},
 		{"Ddw", "DdW", "needs two data members"},
-		{"DDW", "D-W", NULL},
-		{"D-W", "DdW", NULL},
+		{"DDW", "D-W", nullptr},
+		{"D-W", "DdW", nullptr},
 		{"D-W", "--W", "only a witness"},
 		{"DdW", "ddW", "only a witness"},
 		{"DDW-", "DDWw", "member 3 is a witness already"},
 		{"DDWw", "DDWW", "member 3 is a witness already"},
-		{"DDWw", "DD-W", NULL},
-		{"DDWW", "DDW-", NULL},
+		{"DDWw", "DD-W", nullptr},
+		{"DDWW", "DDW-", nullptr},
 	};
 	struct membership now, then;
 	struct rk_error err;
@@ -300,15 +300,15 @@ each_majority_has_a_data_member(void **state)
 
 	(void)state;
 	for (i = 0; i < LEN(cases); i++) {
-		struct id_set witnesses = {0};
+		struct id_set witnesses = {};
 
 		now = members_of(cases[i][0], &witnesses);
 		then = members_of(cases[i][1], &witnesses);
 		rc = member_change_check_witness(&now, &then, &witnesses, &err);
-		if (cases[i][2] == NULL
+		if (cases[i][2] == nullptr
 			    ? rc != RK_OK
 			    : rc != RK_REJECTED ||
-				      strstr(err.text, cases[i][2]) == NULL)
+				      strstr(err.text, cases[i][2]) == nullptr)
 			fail_msg("%s to %s: %s", cases[i][0], cases[i][1],
 				 rc ? err.text : "allowed");
 	}

@@ -35,7 +35,7 @@ add(struct held_list *list, rk_id from, uint64_t number, uint64_t until_ms)
 static void
 held_is_taken_by_its_own_reply_once(void **state)
 {
-	struct held_list list = {0};
+	struct held_list list = {};
 	struct held_request h;
 	struct message m;
 
@@ -62,7 +62,7 @@ held_is_taken_by_its_own_reply_once(void **state)
 static void
 held_expires_at_its_time(void **state)
 {
-	struct held_list list = {0};
+	struct held_list list = {};
 	struct held_request h;
 
 	(void)state;
@@ -78,7 +78,7 @@ held_expires_at_its_time(void **state)
 static void
 crowd_of_one_peer_loses_its_oldest_and_no_others(void **state)
 {
-	struct held_list list = {0};
+	struct held_list list = {};
 	struct held_request h;
 	uint64_t i;
 

@@ -141,7 +141,7 @@ answer(struct outbound_call *c)
 		return;
 	if (c->host == ANSWERS || c->host == IS_ORIGINAL ||
 	    (c->host == IS_NARROW && node->now_ms >= c->sent_ms + 3000))
-		end_call(c, OUTBOUND_OK, NULL);
+		end_call(c, OUTBOUND_OK, nullptr);
 	else if (c->host == REFUSES)
 		end_call(c, OUTBOUND_UNREACHABLE, "connection refused");
 	else if (node->now_ms >= c->sent_ms + c->request.stall_ms)

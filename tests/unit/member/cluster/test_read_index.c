@@ -69,7 +69,7 @@ __wrap_node_ask(struct node *n, struct outbound_request r)
 {
 	(void)n;
 	request = r;
-	return NULL;
+	return nullptr;
 }
 
 void
@@ -280,7 +280,7 @@ leader_says(const char *commit, const char *age)
 		       (struct slice){(const uint8_t *)commit, strlen(commit)});
 	request.header(request.user,
 		       (struct slice){(const uint8_t *)age, strlen(age)});
-	request.done(request.user, NULL,
+	request.done(request.user, nullptr,
 		     &(struct outbound_reply){.outcome = OUTBOUND_OK,
 					      .status = 200});
 }

@@ -59,8 +59,8 @@ forks(struct node *n, rk_index prev, uint64_t skew_ms)
 	struct peer_message pm = {
 		.message = {MESSAGE_APPEND, .term = TERM,
 			    .as.append = {.prev = {prev, TERM}, .count = 2}}};
-	struct line line = {.index = 0};
-	struct bytes lines = {0};
+	struct line line = {};
+	struct bytes lines = {};
 	bool is_fork;
 
 	peers_append_line(&lines, prev + 1, TERM, RK_ENTRY_DATA, "a");
@@ -171,7 +171,7 @@ reports_loss(struct node *n, rk_index everywhere)
 	pm.everywhere = pm.committed = 40;
 	for (n->now_ms = 1000; n->now_ms < 10000; n->now_ms += 1000)
 		witness_hear(n, &pm);
-	return witness_trouble(n, text, sizeof text) != NULL;
+	return witness_trouble(n, text, sizeof text) != nullptr;
 }
 
 static void

@@ -25,7 +25,7 @@ __wrap_outbound_start(struct outbound *out,
 {
 	(void)out;
 	asked = *request;
-	return NULL;
+	return nullptr;
 }
 
 /* Member 1 is a learner, and 2 and 3 vote. */
@@ -48,7 +48,7 @@ setup(void **state)
 	assert_true(addresses_set(&n->addresses, 3, "http://h3:1"));
 	members_push(n, 0, &n->addresses);
 	n->now_ms = 1000000;
-	asked = (struct outbound_request){.url = NULL};
+	asked = (struct outbound_request){};
 	*state = n;
 	return 0;
 }
@@ -82,7 +82,7 @@ answer(struct node *n, int status, const char *text)
 		.status = status,
 		.body = {(const uint8_t *)text, strlen(text)}};
 
-	asked.done(n, NULL, &reply);
+	asked.done(n, nullptr, &reply);
 }
 
 /* An answer about members 2 and 3, and perhaps more. */
@@ -104,7 +104,7 @@ it_asks_all_others_in_turn(void **state)
 
 	wait_and_ask(n);
 	first = asked.url;
-	asked.url = NULL;
+	asked.url = nullptr;
 	n->now_ms += 60000;
 	standing_tick_unsure(n);
 	assert_null(asked.url); /* There was no answer yet. */
@@ -113,7 +113,7 @@ it_asks_all_others_in_turn(void **state)
 	assert_non_null(asked.url);
 	assert_string_not_equal(asked.url, first);
 	assert_string_not_equal(asked.url, "http://h1:1");
-	asked.url = NULL;
+	asked.url = nullptr;
 	answer(n, 503, "{}");
 	standing_tick_unsure(n);
 	assert_null(asked.url); /* It has asked a moment ago. */
@@ -154,7 +154,7 @@ other_answers_change_nothing(void **state)
 	size_t i;
 
 	for (i = 0; i < LEN(answers); i++) {
-		asked.url = NULL;
+		asked.url = nullptr;
 		n->members->unsure.next_ms = 0;
 		wait_and_ask(n);
 		answer(n, 200, answers[i]);

@@ -114,7 +114,7 @@ setup(void **state)
 	alone_setup(state);
 	f = *state;
 	alone_stop(f);
-	counter = (struct counter){0};
+	counter = (struct counter){};
 	f->machine = &machine;
 	alone_start(f);
 	return 0;
@@ -219,7 +219,7 @@ machine_halts_at_the_entry_that_it_cannot_apply(void **state)
 
 	/* Without a machine at first, so that it gets them in one batch. */
 	alone_stop(f);
-	f->machine = NULL;
+	f->machine = nullptr;
 	alone_start(f);
 	for (i = 0; i < LEN(lines); i++) {
 		assert_int_equal(alone_ask(f, "POST /v1/log", lines[i]), 200);

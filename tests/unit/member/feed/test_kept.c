@@ -93,7 +93,7 @@ static void
 large_answers_are_dropped_first(void **state)
 {
 	struct kept *k = kept_new();
-	struct bytes large = {0};
+	struct bytes large = {};
 	struct slice answer;
 	uint64_t sum;
 	rk_index i;
@@ -107,7 +107,7 @@ large_answers_are_dropped_first(void **state)
 	assert_true(kept_sum(k, 1, &sum));
 	assert_int_equal(sum, 1);
 	for (i = 21; i <= 70000; i++)
-		kept_add(k, i, (struct slice){0}, i);
+		kept_add(k, i, (struct slice){}, i);
 	assert_false(kept_sum(k, 20, &sum));
 	kept_free(k);
 	bytes_close(&large);

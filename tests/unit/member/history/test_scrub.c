@@ -43,7 +43,7 @@ struct fixture {
 
 /* The wrappers have no other place for them. */
 static struct {
-	struct outbound_request request; /* Not answered; `done` NULL: none. */
+	struct outbound_request request; /* Not answered; `done` null: none. */
 	uint64_t from;                   /* A place, or with `to` 0 an index. */
 	uint64_t to;
 	bool asks_unsure;
@@ -205,15 +205,15 @@ __wrap_outbound_start(struct outbound *out,
 	(void)out;
 	assert_non_null(from);
 	/* Else the lines lack what this member has of them. */
-	assert_non_null(strstr(request->path, request->data == NULL
+	assert_non_null(strstr(request->path, request->data == nullptr
 						      ? "/v1/peer/log?"
 					      : to ? "/v1/peer/history?"
 						   : "all&gone=1&keys=1"));
-	world.asks_unsure = strstr(request->path, "unsure=next") != NULL;
-	assert_true(request->data != NULL || world.asks_unsure ||
-		    strstr(request->path, "holes=1") != NULL);
-	world.from = strtoull(from + 5, NULL, 10);
-	world.to = to ? strtoull(to + 4, NULL, 10) : 0;
+	world.asks_unsure = strstr(request->path, "unsure=next") != nullptr;
+	assert_true(request->data != nullptr || world.asks_unsure ||
+		    strstr(request->path, "holes=1") != nullptr);
+	world.from = strtoull(from + 5, nullptr, 10);
+	world.to = to ? strtoull(to + 4, nullptr, 10) : 0;
 	world.request = *request;
 	return (struct outbound_call *)&world;
 }
@@ -231,7 +231,7 @@ setup(void **state)
 	static const struct node_hooks hooks = {.diverged_last =
 							nothing_diverged};
 	struct fixture *f = mem_alloc(1, sizeof *f);
-	struct sample_start start = {.dir = NULL};
+	struct sample_start start = {};
 	struct node *n = &f->node;
 	char data[3001] = "";
 	struct history *h;
@@ -249,8 +249,8 @@ setup(void **state)
 	memset(data, 'x', sizeof data - 1);
 	for (i = 1; i <= LINES; i++) {
 		/* The sessions know nothing of this one. */
-		sample_line(&f->lines, i, i == REPEAT ? "s" : NULL, i == REPEAT,
-			    data);
+		sample_line(&f->lines, i, i == REPEAT ? "s" : nullptr,
+			    i == REPEAT, data);
 		if (i == REPEAT) {
 			f->lines.len -= strlen("}\n");
 			bytes_append_text(&f->lines, MARK "}\n");
@@ -304,20 +304,20 @@ answer(struct fixture *f)
 	size_t at = world.to ? world.from : f->ends[world.from - 1];
 	size_t end = world.to ? world.to : f->lines.len;
 
-	world.request.done = NULL;
+	world.request.done = nullptr;
 	if (world.asks_unsure && world.from < world.first_unsure)
 		at = f->ends[world.first_unsure - 1];
-	if (world.damaged && r.data != NULL)
+	if (world.damaged && r.data != nullptr)
 		f->lines.data[world.damaged]++;
 	if (world.asks_unsure && world.first_unsure && world.from <= 20)
 		reply.body =
 			(struct slice){f->lines.data + at, f->ends[20] - at};
-	else if (r.data == NULL)
+	else if (r.data == nullptr)
 		reply.body.len = 0; /* Its log no longer has the lines. */
 	else if (!r.data(r.user, call,
 			 (struct slice){f->lines.data + at, end - at}))
 		reply.outcome = OUTBOUND_CANCELLED;
-	if (world.damaged && r.data != NULL)
+	if (world.damaged && r.data != nullptr)
 		f->lines.data[world.damaged]--;
 	r.done(r.user, call, &reply);
 }
@@ -481,7 +481,7 @@ lost_piece_is_asked_for_again_while_readers_meet_it(void **state)
 	world.damaged = 0;
 	/* The regular round must not find it. */
 	f->node.settings.scrub_ms = 0;
-	for (i = 0; i < 40 && scrub_trouble(&f->node) != NULL; i++) {
+	for (i = 0; i < 40 && scrub_trouble(&f->node) != nullptr; i++) {
 		history_note_damage(machine_history(f->node.machine), 5);
 		f->node.now_ms += 1000;
 		step(f);
@@ -588,7 +588,7 @@ log_with_entries_of_a_lost_piece_is_kept_for_another_try(void **state)
 
 	f->node.addresses.count = 1;
 	damage(f, 5);
-	while (scrub_trouble(&f->node) == NULL)
+	while (scrub_trouble(&f->node) == nullptr)
 		step(f);
 	assert_true(scrub_release_log(&f->node));
 	world.log = f;
@@ -645,7 +645,7 @@ unreadable_page_is_mended_although_only_a_part_is_written(void **state)
 	steps(f, 10);
 	assert_int_equal(world.bad_page, 0);
 	assert_int_equal(history_check(machine_history(f->node.machine), 0,
-				       BLOCK, &(struct rk_error){0}),
+				       BLOCK, &(struct rk_error){}),
 			 RK_OK);
 }
 
@@ -843,7 +843,7 @@ data_are_not_erased_before_that_is_applied(void **state)
 	const struct history *h = machine_history(n->machine);
 	size_t at = f->ends[19], end = f->ends[20];
 	struct beginning b;
-	struct bytes whole = {0};
+	struct bytes whole = {};
 	struct erased e;
 
 	n->addresses.members[n->addresses.count++].id = 3;

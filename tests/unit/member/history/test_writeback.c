@@ -69,7 +69,7 @@ static int
 setup(void **state)
 {
 	struct fixture *f = mem_alloc(1, sizeof *f);
-	struct sample_start start = {.dir = NULL};
+	struct sample_start start = {};
 	struct rk_error err;
 
 	member_init(&f->member);

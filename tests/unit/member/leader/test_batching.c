@@ -21,7 +21,7 @@ serve_all(struct batching *g, size_t count, uint64_t now_us)
 static void
 lone_request_waits_for_nobody(void **state)
 {
-	struct batching g = {0};
+	struct batching g = {};
 	uint64_t now_us;
 
 	(void)state;
@@ -32,7 +32,7 @@ lone_request_waits_for_nobody(void **state)
 static void
 two_clients_do_not_wait_for_one_another(void **state)
 {
-	struct batching g = {0};
+	struct batching g = {};
 	uint64_t now_us;
 
 	(void)state;
@@ -46,7 +46,7 @@ two_clients_do_not_wait_for_one_another(void **state)
 static void
 first_of_many_wait_for_the_rest(void **state)
 {
-	struct batching g = {0};
+	struct batching g = {};
 
 	(void)state;
 	serve_all(&g, 64, 1000);
@@ -58,7 +58,7 @@ first_of_many_wait_for_the_rest(void **state)
 static void
 late_ones_wait_for_those_under_way(void **state)
 {
-	struct batching g = {0};
+	struct batching g = {};
 
 	(void)state;
 	serve_all(&g, 64, 1000);
@@ -71,7 +71,7 @@ late_ones_wait_for_those_under_way(void **state)
 static void
 those_that_do_not_come_are_not_waited_for_long(void **state)
 {
-	struct batching g = {0};
+	struct batching g = {};
 	uint64_t until_us;
 
 	(void)state;
@@ -87,7 +87,7 @@ those_that_do_not_come_are_not_waited_for_long(void **state)
 static void
 nobody_is_held_for_long_where_answers_take_long(void **state)
 {
-	struct batching g = {0};
+	struct batching g = {};
 	int i;
 
 	(void)state;
@@ -102,7 +102,7 @@ nobody_is_held_for_long_where_answers_take_long(void **state)
 static void
 load_that_is_over_is_forgotten(void **state)
 {
-	struct batching g = {0};
+	struct batching g = {};
 
 	(void)state;
 	serve_all(&g, 64, 1000);

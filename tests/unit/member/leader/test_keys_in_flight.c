@@ -27,8 +27,8 @@ key_is_claimed_until_its_last_writer_releases_it(void **state)
 {
 	struct slice keys[] = {text("a"), {0}, text("b"), text("a")};
 	struct append_body all = body(keys, LEN(keys)), one = body(keys, 1);
-	struct claims c = {0};
-	struct claim first = {0}, second = {0};
+	struct claims c = {};
+	struct claim first = {}, second = {};
 
 	(void)state;
 	assert_false(keys_in_flight_has(&c, text("a")));
@@ -53,8 +53,8 @@ static void
 one_key_of_all_entries_is_claimed_for_each(void **state)
 {
 	struct append_body b = {.count = 3, .keys.is_used = true};
-	struct claims c = {0};
-	struct claim claim = {0};
+	struct claims c = {};
+	struct claim claim = {};
 
 	(void)state;
 	bytes_append_text(&b.keys.all, "a");
@@ -71,10 +71,10 @@ static void
 keys_with_the_same_hash_share_a_claim(void **state)
 {
 	char name[24] = "a";
-	struct slice key = text("a"), other = {0};
+	struct slice key = text("a"), other = {};
 	struct append_body b = body(&key, 1);
-	struct claims c = {0};
-	struct claim claim = {0};
+	struct claims c = {};
+	struct claim claim = {};
 	uint64_t hash = crc32c(0, "a", 1) % CLAIMS;
 	unsigned i;
 
@@ -94,7 +94,7 @@ keys_with_the_same_hash_share_a_claim(void **state)
 static void
 key_is_wanted_until_the_next_round(void **state)
 {
-	struct claims c = {0};
+	struct claims c = {};
 
 	(void)state;
 	keys_in_flight_begin_round(&c);

@@ -19,7 +19,7 @@ serve_large(struct turn *t, uint64_t now_us, uint64_t took_us)
 static void
 large_requests_alone_wait_for_nothing(void **state)
 {
-	struct turn t = {0};
+	struct turn t = {};
 	uint64_t now_us;
 
 	(void)state;
@@ -35,7 +35,7 @@ large_requests_alone_wait_for_nothing(void **state)
 static void
 small_requests_after_large_ones_do_not_share(void **state)
 {
-	struct turn t = {0};
+	struct turn t = {};
 
 	(void)state;
 	serve_large(&t, 1000, 15000);
@@ -48,7 +48,7 @@ small_requests_after_large_ones_do_not_share(void **state)
 static void
 large_request_waits_as_long_as_the_last_took_beside_small_ones(void **state)
 {
-	struct turn t = {0};
+	struct turn t = {};
 
 	(void)state;
 	turn_enter(&t, SMALL, 1000);
@@ -66,7 +66,7 @@ large_request_waits_as_long_as_the_last_took_beside_small_ones(void **state)
 static void
 large_request_waits_for_no_slow_disk(void **state)
 {
-	struct turn t = {0};
+	struct turn t = {};
 
 	(void)state;
 	turn_enter(&t, SMALL, 0);
@@ -79,7 +79,7 @@ large_request_waits_for_no_slow_disk(void **state)
 static void
 meeting_is_forgotten_in_time(void **state)
 {
-	struct turn t = {0};
+	struct turn t = {};
 
 	(void)state;
 	turn_enter(&t, SMALL, 0);

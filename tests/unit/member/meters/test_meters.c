@@ -75,7 +75,7 @@ bounds_rise(void **state)
 static void
 seconds_have_as_few_digits_as_say_it(void **state)
 {
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 
 	(void)state;
 	metrics_put_seconds(&text, "a", "", 0);
@@ -89,7 +89,7 @@ static void
 histogram_is_exposed_with_rising_buckets(void **state)
 {
 	struct histogram h = {.scale = HISTOGRAM_MICROSECONDS};
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	const char *start = "a_bucket{b=\"c\",le=\"0.00005\"} 1\n"
 			    "a_bucket{b=\"c\",le=\"0.0001\"} 1\n"
 			    "a_bucket{b=\"c\",le=\"0.00025\"} 2\n";

@@ -36,7 +36,7 @@ struct history *
 __wrap_machine_history(struct machine *m)
 {
 	(void)m;
-	return NULL;
+	return nullptr;
 }
 
 rk_index

@@ -16,7 +16,7 @@ static const struct configuration_at joint = {
 static void
 writes(struct event ev, const char *wanted)
 {
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 
 	ev.now_ms = 7;
 	event_text_step(&text, 1, &ev);
@@ -30,7 +30,7 @@ static void
 receives(struct message m, const char *type, const char *wanted)
 {
 	struct event ev = {.type = EVENT_RECEIVE, .as.receive = &m};
-	struct bytes line = {.data = NULL};
+	struct bytes line = {};
 
 	m.from = 2;
 	m.to = 1;
@@ -222,7 +222,7 @@ start_has_the_log_and_every_setting(void **state)
 				   .commit = 1,
 				   .now_ms = 7};
 	struct core_settings settings;
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 
 	(void)state;
 	core_settings_init(&settings);

@@ -23,7 +23,7 @@ static void
 assert_read(const struct tail *t, rk_index from, rk_index to, size_t max,
 	    const char *expected, rk_index end)
 {
-	struct bytes out = {0};
+	struct bytes out = {};
 
 	assert_int_equal(tail_read(t, from, to, max, &out), end);
 	assert_int_equal(out.len, strlen(expected));
@@ -34,7 +34,7 @@ assert_read(const struct tail *t, rk_index from, rk_index to, size_t max,
 static void
 reads_across_chunks(void **state)
 {
-	struct tail t = {0};
+	struct tail t = {};
 
 	(void)state;
 	append(&t, 5);
@@ -49,7 +49,7 @@ reads_across_chunks(void **state)
 static void
 reads_at_least_one_line_and_no_more_than_fit(void **state)
 {
-	struct tail t = {0};
+	struct tail t = {};
 
 	(void)state;
 	append(&t, 1);
@@ -63,7 +63,7 @@ static void
 finds_every_line_of_tails_of_any_length(void **state)
 {
 	static const char *const lines[] = {"a\n", "bb\n", "ccc\n"};
-	struct tail t = {0};
+	struct tail t = {};
 	rk_index last, i;
 
 	(void)state;
@@ -79,7 +79,7 @@ finds_every_line_of_tails_of_any_length(void **state)
 static void
 r8_truncates_within_a_chunk_and_leaves_its_bytes(void **state)
 {
-	struct tail t = {0};
+	struct tail t = {};
 	struct chunk *c;
 
 	(void)state;
@@ -101,7 +101,7 @@ r8_truncates_within_a_chunk_and_leaves_its_bytes(void **state)
 static void
 looks_at_one_chunk_without_a_copy(void **state)
 {
-	struct tail t = {0};
+	struct tail t = {};
 	struct slice lines;
 	struct chunk *c;
 	rk_index end;
@@ -126,7 +126,7 @@ static void
 shares_what_one_chunk_has_for_longer_than_it_is_held(void **state)
 {
 	struct payload *payload;
-	struct tail t = {0};
+	struct tail t = {};
 
 	(void)state;
 	assert_null(tail_share(&t, 1, 2));
@@ -146,9 +146,9 @@ shares_what_one_chunk_has_for_longer_than_it_is_held(void **state)
 static void
 keeps_lines_in_the_payload_that_they_came_in(void **state)
 {
-	struct bytes bytes = {0};
+	struct bytes bytes = {};
 	struct payload *payload;
-	struct tail t = {0};
+	struct tail t = {};
 	struct chunk *c;
 
 	(void)state;
@@ -169,7 +169,7 @@ keeps_lines_in_the_payload_that_they_came_in(void **state)
 static void
 trims_only_what_is_safe(void **state)
 {
-	struct tail t = {0};
+	struct tail t = {};
 	rk_index i;
 
 	(void)state;

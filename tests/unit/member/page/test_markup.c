@@ -20,7 +20,7 @@ is_text(struct bytes *out, const char *wanted)
 static void
 what_html_means_is_escaped(void **state)
 {
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 
 	(void)state;
 	markup_string(&out, "</script><b a='\"'>&amp;");
@@ -33,7 +33,7 @@ what_is_not_seen_is_spelt_out(void **state)
 {
 	static const char text[] = "a\n\t\\\x1b\x7f\xff \xe2\x80\xae \xc2\x85 "
 				   "\xf3\xa0\x80\xa0 \xd7\xa2\xe2\x80\x8d";
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 
 	(void)state;
 	markup_string(&out, text);
@@ -46,7 +46,7 @@ static void
 random_bytes_end_nothing(void **state)
 {
 	struct prng prng;
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 	char text[65] = "";
 	int i;
 	size_t j;
@@ -96,7 +96,7 @@ read_html(char *text)
 static void
 word_is_one_word_for_a_shell(void **state)
 {
-	struct bytes out = {.data = NULL}, script = {.data = NULL};
+	struct bytes out = {}, script = {};
 	char texts[WORDS][20] = {""}, line[32];
 	struct prng prng;
 	FILE *shell;
@@ -132,7 +132,7 @@ word_is_one_word_for_a_shell(void **state)
 static void
 digits_are_grouped(void **state)
 {
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 
 	(void)state;
 	markup_number(&out, 999);

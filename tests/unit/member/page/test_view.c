@@ -26,7 +26,7 @@ static void
 fill(struct fixture *f, const char *text)
 {
 	struct rk_member_status *m = f->members;
-	struct bytes json = {.data = NULL};
+	struct bytes json = {};
 
 	*f = (struct fixture){.status = {.members = f->members, .count = 2}};
 	json_write_steal(&json,
@@ -135,14 +135,14 @@ check_page(const char *members, const char *address, bool has, const char *text)
 	struct rk_member_status all[8];
 	struct rk_cluster_status status = {.members = all,
 					   .count = strlen(members)};
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 	size_t i;
 
 	for (i = 0; i < status.count; i++) {
 		all[i] = (struct rk_member_status){
 			.id = i + 1,
-			.voter = strchr("Ll", members[i]) == NULL,
-			.reachable = strchr("vl", members[i]) == NULL,
+			.voter = strchr("Ll", members[i]) == nullptr,
+			.reachable = strchr("vl", members[i]) == nullptr,
 			.leader = 1,
 			.has_stream = true};
 		strcpy(all[i].role, i == 0 ? "leader" : "follower");
@@ -153,7 +153,7 @@ check_page(const char *members, const char *address, bool has, const char *text)
 	view_write(&out, &(struct view){.status = &status, .self = all});
 	view_write_text(&out, &(struct view){.status = &status, .self = all});
 	bytes_append_char(&out, '\0');
-	if ((strstr((const char *)out.data, text) != NULL) != has)
+	if ((strstr((const char *)out.data, text) != nullptr) != has)
 		fail_msg("%s: %s %s", members, has ? "no" : "unexpected", text);
 	bytes_close(&out);
 }
@@ -214,7 +214,7 @@ member_that_is_down_is_started_on_its_host(void **state)
 static void
 policy_allows_nothing_foreign(void **state)
 {
-	struct bytes policy = {.data = NULL};
+	struct bytes policy = {};
 	const char *text;
 
 	(void)state;

@@ -41,7 +41,7 @@ keys_and_record_give_the_kind(void **state)
 		{RECORD_NONE, 0, 6, 0, ROW_FAILED},
 		{RECORD_NONE, 0, 0, 6, ROW_WAITING},
 	};
-	struct job_rows t = {.blocks = NULL};
+	struct job_rows t = {};
 
 	(void)state;
 	for (size_t i = 0; i < LEN(cases); i++) {
@@ -204,7 +204,7 @@ compare_due(struct model *m, rk_index from)
 static void
 compare(struct model *m)
 {
-	size_t counts[ROW_KINDS] = {0};
+	size_t counts[ROW_KINDS] = {};
 
 	for (rk_index job = 1; job <= JOBS; job++) {
 		assert_row(m, job_rows_find(&m->rows, job), job);

@@ -66,7 +66,7 @@ text(const char *format, ...)
 static rk_index
 index_of(const struct alone *f, const char *key)
 {
-	struct key_entry entry = {.index = 0};
+	struct key_entry entry = {};
 
 	keys_find(key_table(f->node), slice_of(key), &entry);
 	return entry.index;
@@ -268,7 +268,8 @@ put_keys(struct alone *f, rk_index job, const struct old_job *o)
 		else
 			put_record(f, job, o->counts, *k == 'R' ? copy : 0,
 				   o->wait,
-				   strstr(o->wait, "wait") != NULL ? 0 : DEAD);
+				   strstr(o->wait, "wait") != nullptr ? 0
+								      : DEAD);
 	}
 }
 
@@ -278,7 +279,7 @@ put_old_jobs(struct alone *f)
 {
 	static const unsigned workers[] = {
 		[OF_DEAD] = DEAD, [RETURNED] = 0, [UNSTARTED] = 1};
-	struct bytes ranges = {.data = NULL};
+	struct bytes ranges = {};
 	rk_index first;
 
 	put_selection(f);
@@ -310,16 +311,16 @@ describe(struct alone *f, rk_index job)
 	struct job_source s;
 	const char *state;
 
-	job_source_open(&s, f->node, g, NULL);
+	job_source_open(&s, f->node, g, nullptr);
 	state = queue_view_state_name(queue_view_state(&s.view, job));
 	job_source_close(&s);
-	if (r == NULL && row == NULL)
+	if (r == nullptr && row == nullptr)
 		return state;
-	c = r != NULL ? r->counts : row->counts;
+	c = r != nullptr ? r->counts : row->counts;
 	return text("%s %u %u %u%s%s%s", state, c.failed, c.lost, c.stopped,
-		    row != NULL && row->record != 0 ? " r" : "",
-		    row != NULL && row->copy != 0 ? " c" : "",
-		    row != NULL && row->failed != 0 ? " f" : "");
+		    row != nullptr && row->record != 0 ? " r" : "",
+		    row != nullptr && row->copy != 0 ? " c" : "",
+		    row != nullptr && row->failed != 0 ? " f" : "");
 }
 
 static void
@@ -373,7 +374,7 @@ static void
 many_stale_records_go_in_portions(void **state)
 {
 	struct alone *const f = *state;
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 
 	put_selection(f);
 	put_position(f, "");
@@ -501,7 +502,8 @@ group_waits_until_an_old_lease_has_run_out(void **state)
 		403);
 	assert_int_equal(alone_ask(f, "POST /v1/workers/g?key=g", ""), 409);
 	assert_true(alone_has_said(f, "an older release on old1"));
-	assert_int_equal(alone_ask(f, "GET /v1/jobs/g\nRaft-Wait-Ms: 0", ""), 503);
+	assert_int_equal(alone_ask(f, "GET /v1/jobs/g\nRaft-Wait-Ms: 0", ""),
+			 503);
 	assert_int_equal(
 		alone_ask(f, "POST /v1/forget",
 			  text("{\"before_index\":%" PRIu64 "}", job + 1)),

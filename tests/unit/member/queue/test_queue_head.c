@@ -16,7 +16,7 @@
 static struct queue_head
 parsed(const char *text)
 {
-	struct queue_head h = {.next = 0};
+	struct queue_head h = {};
 
 	assert_true(queue_head_parse(&h, slice_of(text)));
 	return h;
@@ -25,7 +25,7 @@ parsed(const char *text)
 static void
 assert_text(const struct queue_head *h, const char *text)
 {
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 
 	queue_head_format(h, &out);
 	bytes_append_char(&out, '\0');

@@ -26,7 +26,7 @@ lease_round_trip(void **state)
 	(void)state;
 	for (size_t i = 0; i < LEN(texts); i++) {
 		const struct queue_lease l = parsed(texts[i]);
-		struct bytes out = {.data = NULL};
+		struct bytes out = {};
 
 		assert_false(l.is_old);
 		queue_lease_format(&l, &out);

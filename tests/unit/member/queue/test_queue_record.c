@@ -25,7 +25,7 @@ assert_slice(struct slice s, const char *text)
 static void
 assert_text(struct queue_record r, const char *text)
 {
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 
 	queue_record_format(&r, &out);
 	bytes_append_char(&out, '\0');

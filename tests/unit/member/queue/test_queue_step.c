@@ -27,13 +27,7 @@
 	" stopped=0 retry=0 time=0 " rest "\n\nhost\nkey\nmessage"
 #define ERASED ""
 
-#define OUTCOME(first, last, end)                                              \
-	{                                                                      \
-		OLD_CLAIM, first, last, end, 0,                                \
-		{                                                              \
-			NULL, 0                                                \
-		}                                                              \
-	}
+#define OUTCOME(first, last, end) {OLD_CLAIM, first, last, end, 0, {nullptr, 0}}
 
 struct situation {
 	const char *name;
@@ -44,7 +38,7 @@ struct situation {
 	const char *head; /* Without its first number; `|` ends a line. */
 	struct {
 		rk_index job;
-		const char *text; /* NULL: it has no record. */
+		const char *text; /* Null: it has no record. */
 		rk_index record, failed, copy;
 		bool is_unread;
 	} keys[4];
@@ -154,7 +148,7 @@ static const struct situation situations[] = {
 	 .takes = {{50, 9}},
 	 .expected = "head 2 next=3 known=1|2:2 worker=50 claim=90; granted"},
 	{"failed_key_of_an_earlier_group_holds_no_job_back", "j",
-	 "next=1 known=1", {{1, NULL, .failed = OLDER}},
+	 "next=1 known=1", {{1, nullptr, .failed = OLDER}},
 	 .takes = {{50, 1}},
 	 .expected = "head 1 next=2 known=1|1:1 worker=50 claim=90; granted"},
 	{"claim_of_a_repeated_entry_is_dropped", "",
@@ -329,7 +323,7 @@ static const struct situation situations[] = {
 	 .expected = "changed 0, erased 1"},
 	{"drop_stops_at_an_unread_row", "jj", "next=3 known=1",
 	 {{1, RECORD(1, 0, "aside"), .record = OLDER, OLDER + 1},
-	  {2, NULL, OLDER + 2, OLDER + 3, .is_unread = true}},
+	  {2, nullptr, OLDER + 2, OLDER + 3, .is_unread = true}},
 	 .change = {VERB_CANCEL, FAILED, 0, LAST_INDEX},
 	 .expected = "record 1 cancelled 1/0/0; delete failed 1; "
 		     "head 3 next=3 known=1; changed 1 up to 1"},
@@ -451,7 +445,7 @@ find_data(void *user, rk_index job, bool is_failed, struct job_entry *e)
 	if (job >= f->view.log.first)
 		return find(user, job, job, e);
 	*e = (struct job_entry){.index = job};
-	return row != NULL && (is_failed ? row->failed : row->copy) != 0
+	return row != nullptr && (is_failed ? row->failed : row->copy) != 0
 		       ? SEARCH_FOUND
 		       : SEARCH_NONE;
 }
@@ -468,7 +462,7 @@ replace_all(struct bytes *text, char from, char to)
 static void
 read_head(struct fixture *f)
 {
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 
 	bytes_printf(&text, "1 %s", f->situation->head);
 	replace_all(&text, '|', '\n');
@@ -489,7 +483,7 @@ read_rows(struct fixture *f)
 				      .copy = s->keys[i].copy};
 		struct queue_record r;
 
-		if (s->keys[i].text != NULL) {
+		if (s->keys[i].text != nullptr) {
 			queue_record_parse(&r, slice_of(s->keys[i].text));
 			job_rows_take_record(&row, &r, NOW_MS, NOW_MS);
 		}
@@ -503,12 +497,12 @@ static size_t
 read_leases(struct fixture *f)
 {
 	const struct situation *const s = f->situation;
-	const char *const teams = s->teams != NULL ? s->teams : "1";
+	const char *const teams = s->teams != nullptr ? s->teams : "1";
 	char text[128];
 
 	for (size_t i = 0; teams[i] != '\0'; i++) {
 		snprintf(text, sizeof text, "host 1 team=%c batch=1 %s",
-			 teams[i], s->options != NULL ? s->options : "");
+			 teams[i], s->options != nullptr ? s->options : "");
 		f->leases[i].index = FIRST_LEASE + i;
 		queue_lease_parse(&f->leases[i], slice_of(text));
 		assert_false(f->leases[i].is_old);
@@ -564,7 +558,7 @@ make_input(struct fixture *f)
 		.verb = s->change.verb,
 		.kinds = s->change.kinds,
 		.seen = s->change.seen,
-		.jobs = s->change.job != 0 ? &s->change.job : NULL,
+		.jobs = s->change.job != 0 ? &s->change.job : nullptr,
 		.job_count = 1,
 		.before = UINT64_MAX};
 	f->change_list[0] = &f->change;
@@ -649,7 +643,7 @@ static void
 step_gives_what_is_expected(void **state)
 {
 	struct fixture f = {.situation = *state};
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 	struct queue_plan p;
 
 	make_view(&f);

@@ -40,35 +40,35 @@ const char *
 __wrap_diverged_foreign_leader_trouble(const struct node *n)
 {
 	(void)n;
-	return is("other-log") ? message : NULL;
+	return is("other-log") ? message : nullptr;
 }
 
 const char *
 __wrap_diverged_survivor_trouble(const struct node *n)
 {
 	(void)n;
-	return is("last-copy") ? message : NULL;
+	return is("last-copy") ? message : nullptr;
 }
 
 const char *
 __wrap_access_lists_error(const struct node *n)
 {
 	(void)n;
-	return is("certificate-refused") ? message : NULL;
+	return is("certificate-refused") ? message : nullptr;
 }
 
 const char *
 __wrap_campaign_trouble(const struct node *n)
 {
 	(void)n;
-	return is("term-limit") ? message : NULL;
+	return is("term-limit") ? message : nullptr;
 }
 
 const char *
 __wrap_bootstrap_trouble(const struct node *n)
 {
 	(void)n;
-	return is("bootstrap") ? message : NULL;
+	return is("bootstrap") ? message : nullptr;
 }
 
 bool
@@ -92,7 +92,7 @@ __wrap_signing_state(const struct node *n)
 {
 	(void)n;
 	return (struct signing_state){.warning = is("head-waits") ? message
-								  : NULL};
+								  : nullptr};
 }
 
 /* `out` has `text`, and is UTF-8. It is closed. */
@@ -100,7 +100,7 @@ static void
 check_output(struct bytes *out, const char *text)
 {
 	assert_true(bytes_is_utf8(out->data, out->len));
-	if (memmem(out->data, out->len, text, strlen(text)) == NULL)
+	if (memmem(out->data, out->len, text, strlen(text)) == nullptr)
 		fail_msg("no %s in %.*s", text, (int)out->len, out->data);
 	bytes_close(out);
 }
@@ -108,7 +108,7 @@ check_output(struct bytes *out, const char *text)
 static void
 check_metric(struct node *n, const char *kind, bool is_error, int value)
 {
-	struct bytes out = {0};
+	struct bytes out = {};
 	char line[128];
 
 	snprintf(line, sizeof line,
@@ -125,7 +125,7 @@ reports_problem(struct node *n, const char *kind, const char *field,
 	const bool is_error = strcmp(field, "error") == 0;
 	struct rk_member_status m = {.reachable = true, .voter = true};
 	struct rk_cluster_status s = {.members = &m, .count = 1};
-	struct bytes json = {0}, page = {0}, verdict = {0};
+	struct bytes json = {}, page = {}, verdict = {};
 	struct rk_error err;
 	char line[1024];
 	json_t *status;

@@ -23,9 +23,9 @@ setting_of(const char *lines, struct keep_rules *rules)
 
 	rules->count = 0;
 	snprintf(text, sizeof text, "%s", lines);
-	while ((line = strsep(&rest, " ")) != NULL)
+	while ((line = strsep(&rest, " ")) != nullptr)
 		assert_int_equal(
-			strchr(line, '=') != NULL
+			strchr(line, '=') != nullptr
 				? keep_rule_read(line,
 						 &rules->items[rules->count++],
 						 &err)
@@ -130,7 +130,7 @@ each_entry_has_its_fate(void **state)
 
 static const struct promise {
 	const char *setting;
-	const char *keys; /* NULL: all entries. */
+	const char *keys; /* Null: all entries. */
 	uint64_t age_ms;
 } promises[] = {
 	{"logs/*=30d,20GiB", "orders", KEEP_NEVER},
@@ -138,7 +138,7 @@ static const struct promise {
 	{"logs/*=30d,20GiB", "logs/a", 0},
 	{"logs/*=30d,20GiB", "l*", 0},
 	{"logs/*=30d,20GiB", "*", 0},
-	{"logs/*=30d,20GiB", NULL, 0},
+	{"logs/*=30d,20GiB", nullptr, 0},
 	{"logs/*=30d,20GiB", "@lock/*", 0},
 	{"logs/*=30d,20GiB", "g/failed/*", 0},
 	{"logs/*=30d,20GiB 90d", "orders", 90 * DAY_MS},
@@ -156,8 +156,9 @@ static const struct promise {
 	{"logs/*=30d,20GiB", "*/x", 0},
 	{"logs/*=30d,20GiB", "g/*/failed/*", 0},
 	{"*=forever", "*", KEEP_NEVER},
-	{"*=forever", NULL, 0}, /* No rule names the entries without a key. */
-	{"@once/*=5d,1GiB", NULL, KEEP_NEVER},
+	{"*=forever", nullptr,
+	 0}, /* No rule names the entries without a key. */
+	{"@once/*=5d,1GiB", nullptr, KEEP_NEVER},
 };
 
 static void
@@ -172,12 +173,13 @@ selection_stays_as_long_as_its_weakest_rule(void **state)
 	for (p = promises; p < promises + LEN(promises); p++) {
 		const struct keep_setting s = setting_of(p->setting, &rules);
 
-		if (p->keys != NULL)
+		if (p->keys != nullptr)
 			assert_int_equal(
 				key_pattern_read_glob(&keys, p->keys, &err),
 				RK_OK);
-		if (keep_fate_least_age_ms(
-			    &s, p->keys != NULL ? &keys : NULL) != p->age_ms)
+		if (keep_fate_least_age_ms(&s, p->keys != nullptr
+						       ? &keys
+						       : nullptr) != p->age_ms)
 			fail_msg("row %td (%s)", p - promises, p->setting);
 	}
 }

@@ -23,7 +23,7 @@ entries_are_copied_while_clients_write_many_keys(void **state)
 {
 	static const char put[] = "POST /v1/keys?split=lines&separator==";
 	struct alone *f = *state;
-	struct bytes many = {0};
+	struct bytes many = {};
 	rk_index last;
 	unsigned i;
 
@@ -158,7 +158,7 @@ size_stays_where_it_was_if_its_index_was_sent(void **state)
 
 	write_keys_then_entries(f, kept);
 	snprintf(index, sizeof index, "{\"before_index\":%lu}",
-		 strtoul(strchr(kept, ':') + 1, NULL, 10));
+		 strtoul(strchr(kept, ':') + 1, nullptr, 10));
 	assert_int_equal(
 		alone_ask(f, "POST /v1/forget\nRaft-Wait-Ms: 0", index), 429);
 	for (i = 0; i < 30; i++)
@@ -271,7 +271,7 @@ static void
 new_leader_erases_what_it_has_not_applied_yet(void **state)
 {
 	struct alone *f = *state;
-	struct bytes large = {0};
+	struct bytes large = {};
 	char erase[80];
 	rk_index last;
 	unsigned i;

@@ -60,7 +60,7 @@ keep(struct alone *f, const char *words)
 	struct rk_error err;
 
 	snprintf(text, sizeof text, "%s", words);
-	while ((word = strsep(&rest, " ")) != NULL)
+	while ((word = strsep(&rest, " ")) != nullptr)
 		assert_int_equal(
 			rk_settings_set(settings, "keep", word, "test", &err),
 			RK_OK);
@@ -116,7 +116,7 @@ after(struct alone *f, uint64_t ms)
 static size_t
 count(struct alone *f, const char *text)
 {
-	struct bytes all = {0};
+	struct bytes all = {};
 	struct rk_error err;
 	const char *p;
 	size_t found = 0;
@@ -128,7 +128,7 @@ count(struct alone *f, const char *text)
 					      &at, &err),
 				 RK_OK);
 	bytes_append_char(&all, '\0');
-	for (p = (char *)all.data; (p = strstr(p, text)) != NULL; p++)
+	for (p = (char *)all.data; (p = strstr(p, text)) != nullptr; p++)
 		found++;
 	bytes_close(&all);
 	return found;
@@ -318,7 +318,7 @@ group_holds_back_only_from_its_first_job(void **state)
 static void
 put_groups(struct alone *f, const char *position)
 {
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	unsigned i;
 
 	for (i = 1; i <= MANY_GROUPS; i++)
@@ -465,7 +465,7 @@ restart_while_copying_loses_nothing(void **state)
 {
 	static const char many[] = "POST /v1/keys?split=lines&key=a";
 	struct alone *f = *state;
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	unsigned i;
 
 	for (i = 0; i < 2500; i++)
@@ -497,7 +497,7 @@ change_of_the_members_does_not_wait_for_all_copies(void **state)
 {
 	static const char many[] = "POST /v1/keys?split=lines&key=a";
 	struct alone *f = *state;
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	unsigned i;
 
 	for (i = 0; i < 9000; i++)
@@ -525,7 +525,7 @@ static void
 change_of_the_members_does_not_wait_for_all_keys(void **state)
 {
 	struct alone *f = *state;
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	rk_index written;
 	unsigned i;
 
@@ -558,7 +558,7 @@ static void
 request_does_not_stop_where_the_setting_was_going_to(void **state)
 {
 	struct alone *f = *state;
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	rk_index written;
 	unsigned i;
 
@@ -588,7 +588,7 @@ request_does_not_stop_where_the_setting_was_going_to(void **state)
 static void
 put_large(struct alone *f, const char *key, unsigned count)
 {
-	struct bytes data = {0};
+	struct bytes data = {};
 	unsigned i;
 
 	for (i = 0; i < count; i++) {
@@ -825,7 +825,7 @@ static void
 log_comes_to_rest_if_kept_entries_exceed_the_size(void **state)
 {
 	struct alone *f = *state;
-	struct bytes large = {0};
+	struct bytes large = {};
 	unsigned i;
 
 	bytes_printf(&large, "%0200000d%c", 0, '\0');
@@ -985,7 +985,7 @@ long_series_of_wrong_times_are_passed(void **state)
 {
 	static const int days[] = {-2, -1, 400, -1, 0, -400};
 	struct alone *f = *state;
-	struct bytes large = {0};
+	struct bytes large = {};
 	rk_index backdated = 0;
 	size_t i, j;
 
@@ -1031,7 +1031,7 @@ assert_comes_to_rest(struct alone *f)
 static void
 put_large_keys(struct alone *f, unsigned count)
 {
-	struct bytes large = {0};
+	struct bytes large = {};
 	char key[20];
 
 	bytes_printf(&large, "%0600000d%c", 0, '\0');
@@ -1072,7 +1072,7 @@ static void
 idle_log_rests_if_small_kept_entries_exceed_the_size(void **state)
 {
 	struct alone *f = *state;
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	unsigned i;
 
 	for (i = 0; i < 12000; i++)

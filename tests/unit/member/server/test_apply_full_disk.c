@@ -158,7 +158,7 @@ static int
 setup(void **state)
 {
 	struct fixture *f = mem_alloc(1, sizeof *f);
-	struct sample_start start = {.dir = NULL};
+	struct sample_start start = {};
 	struct rk_error err;
 
 	is_full = false;
@@ -208,7 +208,7 @@ receive(struct node *n, rk_index first, rk_index from, rk_index to)
 				   .append_to = to,
 				   .append_type = RK_ENTRY_DATA};
 	struct step_lines given = {.first = first, .count = to - first};
-	struct bytes message = {.data = NULL};
+	struct bytes message = {};
 	uint32_t sizes[ENTRIES];
 	size_t new_bytes = 0;
 	size_t before;
@@ -223,8 +223,8 @@ receive(struct node *n, rk_index first, rk_index from, rk_index to)
 	given.lines = message.data;
 	given.sizes = sizes;
 	given.payload = payload_new_take(&message);
-	disk_persist(n, &p, &given, (struct slice){NULL, 0},
-		     (struct slice){NULL, 0});
+	disk_persist(n, &p, &given, (struct slice){nullptr, 0},
+		     (struct slice){nullptr, 0});
 	payload_unref(given.payload);
 	return new_bytes;
 }

@@ -99,7 +99,7 @@ stop_asks_for_time(void **state)
 	assert_non_null(mkdtemp(dir));
 	snprintf(path, sizeof path, "%s/socket", dir);
 	manager = manager_at(path);
-	m = notify_more_time_begin(NULL, EVERY_MS);
+	m = notify_more_time_begin(nullptr, EVERY_MS);
 	hear(manager, SOON_MS, text);
 	assert_string_equal(text, "EXTEND_TIMEOUT_USEC=90000000\nSTATUS="
 				  "Stopping: waiting for the disk for 0 s");
@@ -115,7 +115,7 @@ nobody_is_asked_without_a_manager(void **state)
 	(void)state;
 	unsetenv("NOTIFY_SOCKET");
 	assert_null(notify_more_time_begin("/tmp", EVERY_MS));
-	notify_more_time_end(NULL);
+	notify_more_time_end(nullptr);
 }
 
 static void

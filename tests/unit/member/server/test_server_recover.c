@@ -38,14 +38,14 @@ restart_with(struct taker *f, struct hard_state vote)
 	const struct log_op op = {.has_hard_state = true, .hard_state = vote};
 	const struct log_options options = {.segment_bytes = 1U << 20};
 	const struct identity id = f->node->identity;
-	struct log_placement placement = {0};
+	struct log_placement placement = {};
 	struct log_recovered found;
 	struct rk_error err;
 	struct log_map *map;
 	struct log *log;
 
 	server_close(f->node);
-	assert_int_equal(log_open(f->dir, &id, &options, (struct log_end){0},
+	assert_int_equal(log_open(f->dir, &id, &options, (struct log_end){},
 				  &log, &map, &found, &err),
 			 RK_OK);
 	assert_int_equal(log_write(log, &op, 1, &placement, &err), RK_OK);

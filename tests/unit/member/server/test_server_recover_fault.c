@@ -102,7 +102,7 @@ leave_large_log(struct store_fixture *f)
 static void
 leave_missing_seal(struct store_fixture *f)
 {
-	struct bytes data = {.data = NULL};
+	struct bytes data = {};
 	char path[256];
 
 	begin(f);
@@ -233,7 +233,7 @@ f6_damage_is_not_told_by_what_cannot_be_read(void **state)
 static uint64_t
 read_fails_everywhere(struct store_fixture *f, enum rk_code in_the_end)
 {
-	struct log_recovered r = {.count = 0};
+	struct log_recovered r = {};
 	enum rk_code rc = RK_FAILED;
 	uint64_t count;
 	uint64_t n;
@@ -241,7 +241,7 @@ read_fails_everywhere(struct store_fixture *f, enum rk_code in_the_end)
 	for (n = 1; n < 100; n++) {
 		fault_arm(n, RK_FAILED);
 		fault.for_ever = true;
-		rc = inspect_log_dir(f->dir, NULL, NULL, &r, &f->err);
+		rc = inspect_log_dir(f->dir, nullptr, nullptr, &r, &f->err);
 		if (fault.calls < n)
 			break;
 		assert_int_equal(rc, RK_FAILED);
@@ -279,7 +279,7 @@ reader_gives_up_on_a_log_that_never_fails_alike(void **state)
 	fault_arm(1, RK_FAILED);
 	fault.for_ever = true;
 	fault.numbered = true;
-	assert_int_equal(inspect_log_dir(f->dir, NULL, NULL, &r, &f->err),
+	assert_int_equal(inspect_log_dir(f->dir, nullptr, nullptr, &r, &f->err),
 			 RK_FAILED);
 	assert_in_range(fault.calls, 100, 1000);
 }
@@ -311,7 +311,7 @@ reader_tries_again_while_the_log_goes_on(void **state)
 	fault_arm(9, RK_FAILED); /* After each list: see roll_on(). */
 	fault.before_list = roll_on;
 	fault.context = f;
-	assert_int_equal(inspect_log_dir(f->dir, NULL, NULL, &r, &err),
+	assert_int_equal(inspect_log_dir(f->dir, nullptr, nullptr, &r, &err),
 			 RK_FAILED);
 	/* Two that found another log each, one that found the same, a last. */
 	assert_int_equal(fault.lists, 4);
@@ -344,7 +344,7 @@ reader_is_content_with_the_log_as_it_was_listed(void **state)
 	fault_disarm();
 	fault.before_list = show_late;
 	fault.context = f;
-	assert_int_equal(inspect_log_dir(f->dir, NULL, NULL, &r, &f->err),
+	assert_int_equal(inspect_log_dir(f->dir, nullptr, nullptr, &r, &f->err),
 			 RK_OK);
 	assert_int_equal(fault.lists, 2);
 	assert_int_equal(r.count, 5);
@@ -382,7 +382,8 @@ reader_looks_again_at_what_a_writer_has_not_finished(void **state)
 	for (at = SEGMENT_HEAD_BYTES; at < end; at += 8) {
 		fault.unwritten = at;
 		assert_int_equal(
-			inspect_log_file(path, NULL, NULL, &r, &f->err), RK_OK);
+			inspect_log_file(path, nullptr, nullptr, &r, &f->err),
+			RK_OK);
 		assert_int_equal(r.count, 6);
 		assert_int_equal(r.torn_bytes, 0);
 		log_recovered_close(&r);
@@ -403,9 +404,9 @@ d8_only_the_seal_for_the_next_segment_is_one(void **state)
 		     {RECORD_SEAL, 0, 1, RK_CORRUPT},
 		     {RECORD_SEAL, 0, 0, RK_OK}};
 	struct store_fixture *f = *state;
-	struct bytes older = {0};
-	struct bytes newest = {0};
-	struct bytes forged = {0};
+	struct bytes older = {};
+	struct bytes newest = {};
+	struct bytes forged = {};
 	struct segment_record r;
 	char path[256];
 	enum rk_code code = RK_FAILED;

@@ -24,15 +24,15 @@ static enum rk_code
 start_without_list(rk_index commit, struct rk_error *err)
 {
 	struct rk_settings *settings = rk_settings_new();
-	struct bytes data = {.data = NULL}, line = {.data = NULL};
+	struct bytes data = {}, line = {};
 	struct rk_member member = {.id = 1, .settings = settings};
 	struct server_start start = {.member = &member};
-	struct log_placement placement = {.count = 0};
+	struct log_placement placement = {};
 	struct log_op op;
 	struct configuration c;
 	struct addresses a;
 	struct member m;
-	struct node *n = NULL;
+	struct node *n = nullptr;
 	enum rk_code rc;
 
 	member_init(&m);
@@ -110,8 +110,8 @@ write_joined(struct member *m)
 {
 	const struct log_op term = {
 		.seq = 1, .has_hard_state = true, .hard_state = {.term = 1}};
-	struct log_placement placement = {.count = 0};
-	struct bytes text = {.data = NULL};
+	struct log_placement placement = {};
+	struct bytes text = {};
 	struct rk_error err;
 	char *path;
 

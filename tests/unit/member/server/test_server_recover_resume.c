@@ -45,7 +45,7 @@ take(struct fixture *f, rk_index count, bool saves)
 		.crc32c = crc32c(0, f->lines.data, f->starts[count]),
 	};
 	char *path = sample_path(f->dir, "lines");
-	struct sums sums = {0};
+	struct sums sums = {};
 
 	unlink(path);
 	sample_write(path, f->lines.data, f->lines.len);
@@ -71,7 +71,7 @@ setup(void **state)
 	f->dir = sample_dir();
 	for (i = 1; i <= LINES; i++) {
 		memset(data, 'a' + (int)(i % 26), LINE_BYTES);
-		sample_line(&f->lines, i, NULL, 0, data);
+		sample_line(&f->lines, i, nullptr, 0, data);
 		f->starts[i] = f->lines.len;
 	}
 	mem_free(data);
@@ -97,7 +97,7 @@ teardown(void **state)
 static void
 start_finds(struct fixture *f, rk_index count, uint64_t unread)
 {
-	struct sums want = {0};
+	struct sums want = {};
 
 	snapshot_header_close(&f->header);
 	sums_close(&f->sums);
@@ -193,7 +193,7 @@ d6_payload_is_synced_though_it_is_not_read(void **state)
 static enum rk_code
 read_lines(struct fixture *f, struct history *h, rk_index from, rk_index to)
 {
-	struct bytes out = {0};
+	struct bytes out = {};
 	rk_index end = from;
 	enum rk_code rc = RK_OK;
 
@@ -318,7 +318,7 @@ history_that_was_read_back_has_checksums(void **state)
 	uint32_t whole = crc32c(0, f->lines.data, f->lines.len);
 	struct slice more = {f->lines.data + f->starts[LINES - 10],
 			     f->lines.len - f->starts[LINES - 10]};
-	struct sums sums = {0};
+	struct sums sums = {};
 	struct history *h;
 
 	take(f, LINES - 10, true);

@@ -61,7 +61,7 @@ settle(struct alone *f, size_t count)
 	unsigned i;
 
 	alone_wait_ms(f, 3 * ALONE_STEP_MS);
-	for (i = 0; key_table(n) == NULL || !service_is_up_to_date(n) ||
+	for (i = 0; key_table(n) == nullptr || !service_is_up_to_date(n) ||
 		    keys_delayed(key_table(n)) != count ||
 		    machine_applied(n->machine) != core_last(n->core).index;
 	     i++) {

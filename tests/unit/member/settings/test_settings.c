@@ -18,7 +18,7 @@ value_of(const struct rk_settings *s, const char *name, const char **origin)
 			return setting.value;
 		}
 	}
-	return NULL;
+	return nullptr;
 }
 
 static void
@@ -45,7 +45,7 @@ defaults_are_valid_and_are_the_cores(void **state)
 
 	(void)state;
 	core_settings_init(&core);
-	assert_int_equal(settings_read_all(NULL, &n, &err), RK_OK);
+	assert_int_equal(settings_read_all(nullptr, &n, &err), RK_OK);
 	assert_int_equal(n.core.election_timeout_min_ms,
 			 core.election_timeout_min_ms);
 	assert_int_equal(n.core.election_timeout_max_ms,

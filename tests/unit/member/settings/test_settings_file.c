@@ -51,7 +51,7 @@ heartbeat(const struct rk_settings *s)
 		if (strcmp(setting.name, "heartbeat-interval") == 0)
 			return setting.value;
 	}
-	return NULL;
+	return nullptr;
 }
 
 static void
@@ -71,7 +71,7 @@ assert_same(const void *data, size_t len)
 static void
 assert_same_in_utf16(const uint16_t *text, size_t count, bool big_endian)
 {
-	struct bytes b = {.data = NULL};
+	struct bytes b = {};
 	size_t i;
 
 	for (i = 0; i < count; i++) {

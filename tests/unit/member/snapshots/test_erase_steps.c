@@ -48,7 +48,7 @@ __wrap_erasing_write(const char *dir, const struct erased_list *list,
 static rk_index
 append_secrets(struct alone *f, unsigned count, struct bytes *body)
 {
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	rk_index last;
 	unsigned i;
 
@@ -82,7 +82,7 @@ shows_secret(struct alone *f, rk_index index, const char *level)
 static rk_index
 begin_erasure(struct alone *f)
 {
-	struct bytes body = {0};
+	struct bytes body = {};
 	const rk_index last = append_secrets(f, ENTRIES, &body);
 
 	alone_say(&f->clients[1], "POST /v1/forget", (const char *)body.data);
@@ -118,7 +118,7 @@ static void
 restart_while_the_lines_are_read_leaves_no_data(void **state)
 {
 	struct alone *f = *state;
-	struct bytes body = {0};
+	struct bytes body = {};
 	const rk_index last = append_secrets(f, 20, &body);
 
 	is_slow = true;
@@ -141,8 +141,8 @@ static void
 member_that_cannot_take_a_snapshot_says_that_its_disk_is_full(void **state)
 {
 	struct alone *f = *state;
-	struct snapshot_header offered = {.bytes = 0};
-	struct bytes body = {0};
+	struct snapshot_header offered = {};
+	struct bytes body = {};
 
 	offered.meta.last.index = append_secrets(f, 1, &body) + 100;
 	is_full = true;
@@ -163,7 +163,7 @@ static void
 repeated_request_finishes_with_a_job_set_aside_meanwhile(void **state)
 {
 	struct alone *f = *state;
-	struct bytes body = {0};
+	struct bytes body = {};
 	const rk_index last = append_secrets(f, 20, &body);
 	unsigned attempts = 0;
 	rk_index copy = 0;
@@ -269,7 +269,7 @@ static void
 two_long_plans_do_not_replace_each_other(void **state)
 {
 	static const char what[] = "POST /v1/forget?dry_run\nRaft-Wait-Ms: 0";
-	struct bytes first = {0}, second = {0};
+	struct bytes first = {}, second = {};
 	struct alone *f = *state;
 	unsigned attempts = 0;
 

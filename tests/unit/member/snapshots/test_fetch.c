@@ -18,7 +18,7 @@ id_is_what_the_list_shows(void **state)
 	static const char expected[] =
 		"{\"id\":\"90211-3\",\"index\":90211,\"term\":3,\"bytes\":17,"
 		"\"time\":\"1970-01-01T00:00:00.000Z\",\"machine\":\"log\"}";
-	struct bytes text = {0};
+	struct bytes text = {};
 	struct log_end last;
 
 	(void)state;
@@ -74,7 +74,7 @@ static void
 range_of_another_form_asks_for_all(void **state)
 {
 	static const char *const other[] = {
-		NULL,         "",
+		nullptr,      "",
 		"bytes=",     "bytes=-",
 		"bytes=-5",   "bytes=1-2",
 		"lines=1-",   "bytes=1-,3-",

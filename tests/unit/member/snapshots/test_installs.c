@@ -113,7 +113,7 @@ long_part_is_checked_in_pieces(void **state)
 {
 	uint64_t until_ms = clock_now_ms() + TAKER_PATIENCE_MS;
 	struct taker *f = *state;
-	struct sent s = {.last = 0};
+	struct sent s = {};
 	bool rested = false;
 	size_t most;
 
@@ -250,7 +250,7 @@ static void
 replaced_entries_tell_no_time_while_the_log_is_reset(void **state)
 {
 	struct taker *f = *state;
-	struct sent s = {.last = 0};
+	struct sent s = {};
 
 	/* Never committed: the snapshot is of a later term. */
 	taker_change_times(&f->source.lines, 0);

@@ -56,7 +56,7 @@ check(const struct walk *w, const char *complaint)
 {
 	size_t from = w->steps.len > TOLD_BYTES ? w->steps.len - TOLD_BYTES : 0;
 
-	if (complaint != NULL)
+	if (complaint != nullptr)
 		fail_msg("SEED=%" PRIu64 ": %s after ...%.*s", w->seed,
 			 complaint, (int)(w->steps.len - from),
 			 (const char *)w->steps.data + from);
@@ -71,7 +71,7 @@ make_log(struct walk *w)
 	static const size_t sizes[] = {100, 5000, 50000,
 				       LIMIT_SUMS_BLOCK_BYTES};
 	struct member *source = &w->f->source;
-	struct bytes line = {.data = NULL};
+	struct bytes line = {};
 	const uint8_t *from;
 	const uint8_t *next;
 	rk_index i;
@@ -83,7 +83,7 @@ make_log(struct walk *w)
 		data = mem_alloc(len + 1, 1);
 		memset(data, 'x', len);
 		line.len = 0;
-		sample_line(&line, source->last + 1, NULL, 0, data);
+		sample_line(&line, source->last + 1, nullptr, 0, data);
 		member_append(source, &line, 1, 0);
 		mem_free(data);
 	}
@@ -155,7 +155,7 @@ sums_complaint(const struct walk *w, const struct history *h)
 	const struct beginning *begin = history_beginning(h);
 	uint64_t at = begin->offset;
 	uint32_t crc = begin->crc32c;
-	struct sums sums = {0};
+	struct sums sums = {};
 	bool is_right = true;
 	uint64_t end;
 
@@ -166,7 +166,7 @@ sums_complaint(const struct walk *w, const struct history *h)
 		is_right &= sums_at(&sums, end) == crc;
 	}
 	sums_close(&sums);
-	return is_right ? NULL : "a block has a wrong checksum";
+	return is_right ? nullptr : "a block has a wrong checksum";
 }
 
 static const char *
@@ -177,8 +177,8 @@ read_complaint(struct walk *w, struct history *h)
 	rk_index from = any(w, first, last + 1);
 	rk_index to = any(w, from, last + 1) + 1;
 	struct sums_times times = {1000 * from, 1000 * to};
-	struct bytes text = {.data = NULL};
-	const char *complaint = NULL;
+	struct bytes text = {};
+	const char *complaint = nullptr;
 	struct rk_error err;
 	rk_index end;
 
@@ -202,16 +202,16 @@ beginning_complaint(struct walk *w, struct history *h)
 	enum rk_code rc;
 
 	if (w->f->node->apply.is_paused)
-		return NULL; /* The history may be written to. */
+		return nullptr; /* The history may be written to. */
 	rc = history_find_beginning(h, index, &b, &err);
 	if (rc == RK_REJECTED)
-		return NULL;
+		return nullptr;
 	if (rc)
 		return "a beginning is not found";
 	if (index > 1 && (b.offset != w->at[index].offset ||
 			  b.crc32c != w->at[index].crc32c))
 		return "a beginning is wrong";
-	return NULL;
+	return nullptr;
 }
 
 static const char *
@@ -219,19 +219,19 @@ complaint_of(struct walk *w)
 {
 	struct history *h = machine_history(w->f->node->machine);
 	rk_index last = history_last(h);
-	const char *complaint = NULL;
+	const char *complaint = nullptr;
 
 	if (w->f->node->ending.fatal.code)
 		return w->f->node->ending.fatal.text;
 	if (w->f->node->ending.retired.code)
 		return w->f->node->ending.retired.text;
 	if (last == 0)
-		return NULL;
+		return nullptr;
 	if (history_bytes(h) != w->at[last + 1].offset ||
 	    history_crc32c(h) != w->at[last + 1].crc32c)
 		return "the history has another size or checksum";
 	complaint = read_complaint(w, h);
-	if (complaint == NULL)
+	if (complaint == nullptr)
 		complaint = sums_complaint(w, h);
 	return complaint ? complaint : beginning_complaint(w, h);
 }
@@ -316,8 +316,8 @@ restart(struct walk *w)
 
 	bytes_append_text(&w->steps, ", restart");
 	server_close(w->f->node);
-	w->f->node = NULL; /* The teardown closes it. */
-	check(w, rk_check(w->f->dir, &checked, &err) ? err.text : NULL);
+	w->f->node = nullptr; /* The teardown closes it. */
+	check(w, rk_check(w->f->dir, &checked, &err) ? err.text : nullptr);
 	start(w);
 }
 
@@ -450,7 +450,7 @@ keys_are_unknown_without_the_copies_of_forgotten_ones(void **state)
 static void
 reader_stops_at_a_gap_between_the_files(void **state)
 {
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	char *dir = sample_dir();
 	char *one = sample_path(dir, "1");
 	char *other = sample_path(dir, "2");
@@ -487,8 +487,8 @@ reader_stops_at_a_gap_between_the_files(void **state)
 static void
 line_is_found_without_the_files_before(void **state)
 {
-	struct bytes lines = {.data = NULL};
-	struct history_files parts = {.count = 0}, some = {.count = 0}, file;
+	struct bytes lines = {};
+	struct history_files parts = {}, some = {}, file;
 	char *dir = sample_dir();
 	char *path = sample_path(dir, "part");
 	struct rk_error err;
@@ -529,7 +529,7 @@ files_of_the_history_in_use_stay(void **state)
 	const struct beginning used = {.index = 5, .offset = 500};
 	char *dir = sample_dir();
 	char *files = mem_strdup(history_dir_path(dir).text);
-	struct history_files parts = {.count = 0};
+	struct history_files parts = {};
 	struct rk_error err;
 	uint64_t i;
 	int fd;

@@ -183,7 +183,7 @@ part_goes_when_the_member_follows_by_entries(void **state)
 {
 	struct taker *f = *state;
 	char *part = sample_path(f->dir, "snapshot/payload.part");
-	struct core_status status = {.id = 0};
+	struct core_status status = {};
 	const struct sent *s = &f->second;
 
 	taker_chunk(f, s, 2, 1, 0, 3000);

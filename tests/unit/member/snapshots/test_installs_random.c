@@ -204,7 +204,7 @@ check(const struct walk *w, const char *complaint)
 {
 	size_t from = w->steps.len > TOLD_BYTES ? w->steps.len - TOLD_BYTES : 0;
 
-	if (complaint != NULL)
+	if (complaint != nullptr)
 		fail_msg("SEED=%" PRIu64 ": %s after ...%.*s", w->seed,
 			 complaint, (int)(w->steps.len - from),
 			 (const char *)w->steps.data + from);

@@ -48,7 +48,7 @@ pass(struct taker *f)
 
 	taker_pass(f);
 	assert_int_equal(f->node->ending.fatal.code, RK_OK);
-	nanosleep(&moment, NULL);
+	nanosleep(&moment, nullptr);
 }
 
 static void

@@ -23,11 +23,11 @@ static struct leader {
 	struct node node;
 	struct message chunk;            /* The last one that was sent. */
 	size_t chunk_bytes;              /* Its size. */
-	struct exchange_request request; /* `done` is NULL once answered. */
+	struct exchange_request request; /* `done` is null once answered. */
 	uint64_t wanted;                 /* The offset in the peer's reply. */
 	unsigned cancelled;
 	bool is_narrow;
-} * leader;
+} *leader;
 
 static void (*on_reply)(void *user, struct outbound_call *call,
 			const struct outbound_reply *reply);
@@ -141,11 +141,11 @@ expect_chunk(rk_index snapshot, uint64_t offset)
 	struct node *n = &leader->node;
 	int patience = 1000;
 
-	while (leader->request.done == NULL) {
+	while (leader->request.done == nullptr) {
 		assert_true(patience-- > 0);
 		leader->lone.now_ms += 10;
 		n->now_ms = leader->lone.now_ms;
-		node_step(n, &(struct event){.type = EVENT_TIME}, NULL);
+		node_step(n, &(struct event){.type = EVENT_TIME}, nullptr);
 		transfers_tick(n);
 	}
 	assert_int_equal(leader->chunk.as.snapshot.meta.last.index, snapshot);
@@ -158,7 +158,7 @@ answer(uint64_t offset)
 {
 	struct exchange_request request = leader->request;
 
-	leader->request.done = NULL;
+	leader->request.done = nullptr;
 	leader->wanted = offset;
 	request.done(request.user, request.user,
 		     &(struct outbound_reply){.outcome = OUTBOUND_OK});
@@ -168,12 +168,12 @@ static void
 write_entries(void)
 {
 	char data[ENTRY_BYTES + 1] = "";
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	rk_index index;
 
 	memset(data, 'x', ENTRY_BYTES);
 	for (index = 1; index <= NEWER; index++)
-		sample_line(&lines, index, NULL, 0, data);
+		sample_line(&lines, index, nullptr, 0, data);
 	member_append(&leader->files, &lines, NEWER, NEWER);
 	bytes_close(&lines);
 }
@@ -293,7 +293,7 @@ pipelined_chunks_are_cancelled_if_the_peer_wants_another_offset(void **state)
 	/* A near peer gets one at a time, unless its link is narrow. */
 	assert_int_equal(transfers_deadline_ms(&leader->node), 0);
 	leader->is_narrow = true;
-	leader->request.done = NULL;
+	leader->request.done = nullptr;
 	expect_chunk(OLDER, 3 * CHUNK_BYTES);
 	assert_int_equal(leader->request.order, OUTBOUND_MUST_FOLLOW);
 	leader->request = third;

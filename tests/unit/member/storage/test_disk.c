@@ -136,7 +136,7 @@ append(uint64_t sync_ms, uint64_t late_ms)
 	rk_index index = w.commit + 1;
 	struct effect_persist p = {
 		.seq = index, .append_from = index, .append_to = index + 1};
-	struct bytes line = {0};
+	struct bytes line = {};
 	uint32_t size;
 
 	store_line(&line, index, 1, 100);
@@ -146,7 +146,7 @@ append(uint64_t sync_ms, uint64_t late_ms)
 					  .count = 1,
 					  .lines = line.data,
 					  .sizes = &size},
-		     (struct slice){0}, (struct slice){0});
+		     (struct slice){}, (struct slice){});
 	bytes_close(&line);
 	pass_time(0);
 	w.done.ended_ms = w.n->now_ms + sync_ms;

@@ -25,7 +25,7 @@ overdue_measurement_allows_for_new_entries(void **state)
 {
 	struct alone *f = *state;
 	struct fullness *disk = &f->node->fullness;
-	struct bytes data = {0};
+	struct bytes data = {};
 	unsigned i;
 
 	alone_wait_ms(f, 1000);

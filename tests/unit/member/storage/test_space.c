@@ -90,13 +90,13 @@ entries_are_refused_while_the_leaders_own_disk_is_full(void **state)
 	assert_string_equal(f->why, "member 1: disk full");
 	/* The log has space again, but not what is applied. */
 	space_note(n, &n->apply.is_unwritten, true, "no space");
-	space_note(n, &n->disk.full, false, NULL);
+	space_note(n, &n->disk.full, false, nullptr);
 	assert_true(space_refuses(n, f->why));
 	/* Nor is there room for the snapshot that this member needs. */
 	space_note(n, &n->apply.is_unreceived, true, "no space");
-	space_note(n, &n->apply.is_unwritten, false, NULL);
+	space_note(n, &n->apply.is_unwritten, false, nullptr);
 	assert_true(n->self.is_full);
-	space_note(n, &n->apply.is_unreceived, false, NULL);
+	space_note(n, &n->apply.is_unreceived, false, nullptr);
 	assert_false(n->self.is_full);
 	assert_false(space_refuses(n, f->why));
 }
@@ -253,7 +253,7 @@ first_entries_of_leaders_have_room_of_their_own(void **state)
 	struct log_end last = core_last(n->core);
 	struct term_run run = {.term = last.term + 1, .count = 2};
 	struct rk_entry entry = {.term = run.term, .type = RK_ENTRY_NOOP};
-	struct bytes lines = {0};
+	struct bytes lines = {};
 	uint32_t sizes[2];
 	struct message m = {.type = MESSAGE_APPEND,
 			    .as.append = {.prev = last,
@@ -273,7 +273,7 @@ first_entries_of_leaders_have_room_of_their_own(void **state)
 	space_note(n, &n->disk.full, true, "no space");
 	n->disk.room = 0;
 	assert_false(space_refuse_append(
-		n, NULL, &m, (struct slice){lines.data, lines.len}));
+		n, nullptr, &m, (struct slice){lines.data, lines.len}));
 	bytes_close(&lines);
 }
 

@@ -71,7 +71,7 @@ steady_load_is_known_after_an_hour(void **state)
 static void
 disk_of_a_member_without_load_has_no_time(void **state)
 {
-	struct growth none = {.count = 0};
+	struct growth none = {};
 	struct life l = begin();
 
 	(void)state;

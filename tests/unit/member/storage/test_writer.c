@@ -24,7 +24,7 @@ make_ops(struct log_op ops[OPS], struct bytes lines[OPS])
 	size_t i;
 
 	for (i = 0; i < OPS; i++) {
-		lines[i] = (struct bytes){.data = NULL};
+		lines[i] = (struct bytes){};
 		store_line(&lines[i], i + 1, 1, ENTRY_BYTES);
 		ops[i] = (struct log_op){
 			.seq = i + 11,
@@ -79,7 +79,7 @@ what_has_gathered_is_reported_piece_by_piece(void **state)
 
 	make_ops(ops, lines);
 	assert_int_equal(writer_open(f->log, ready.fd, &w, &f->err), RK_OK);
-	f->log = NULL; /* It has taken it. */
+	f->log = nullptr; /* It has taken it. */
 	writer_submit(w, ops, OPS);
 	while (seq < ops[OPS - 1].seq) {
 		assert_int_equal(poll(&ready, 1, 60000), 1);
@@ -140,7 +140,7 @@ f10_last_batch_is_proven_once_when_nothing_follows(void **state)
 
 	store_newest(f, path, sizeof path);
 	assert_int_equal(writer_open(f->log, ready.fd, &w, &f->err), RK_OK);
-	f->log = NULL; /* It has taken it. */
+	f->log = nullptr; /* It has taken it. */
 	writer_submit(w, &vote, 1);
 	assert_int_equal(next_done(f, w, &ready).seq, 7);
 	done = next_done(f, w, &ready);
@@ -148,8 +148,9 @@ f10_last_batch_is_proven_once_when_nothing_follows(void **state)
 	assert_int_equal(done.entries, 0);
 	assert_true(clock_now_us() - since >= WRITER_IDLE_MS * 1000);
 	store_flip(path, SEGMENT_HEAD_BYTES + 10, 1);
-	assert_int_equal(inspect_log_dir(f->dir, NULL, NULL, &found, &f->err),
-			 RK_CORRUPT);
+	assert_int_equal(
+		inspect_log_dir(f->dir, nullptr, nullptr, &found, &f->err),
+		RK_CORRUPT);
 	store_flip(path, SEGMENT_HEAD_BYTES + 10, 1);
 	/* What proves it needs no proof. */
 	while (read(ready.fd, &since, sizeof since) > 0)

@@ -98,7 +98,7 @@ answer_slowly(struct http *h, struct inbound_request *r)
 		fds[i] = (struct pollfd){.fd = clients[i].fd, .events = POLLIN};
 	if (h->handled == CROWD)
 		assert_true(poll(fds, CROWD, 10000) > 0);
-	poll(NULL, 0, 1);
+	poll(nullptr, 0, 1);
 	http_echo(r);
 }
 
@@ -115,7 +115,7 @@ replies_do_not_wait_for_all_other_requests(void **state)
 		http_connect(h, &clients[i]);
 		http_say(&clients[i], HTTP_GET("/"));
 	}
-	http_wait_handled(h, NULL, CROWD);
+	http_wait_handled(h, nullptr, CROWD);
 	for (i = 0; i < CROWD; i++) {
 		http_wait(h, &clients[i], "GET / ");
 		http_hang_up(&clients[i]);
@@ -125,10 +125,10 @@ replies_do_not_wait_for_all_other_requests(void **state)
 static void
 reply_empty(struct http *h, struct inbound_request *r)
 {
-	struct bytes nothing = {.data = NULL};
+	struct bytes nothing = {};
 
 	(void)h;
-	inbound_reply(r, 204, NULL, &nothing);
+	inbound_reply(r, 204, nullptr, &nothing);
 }
 
 static void
@@ -196,7 +196,7 @@ static void
 large_body_ends_where_the_next_request_begins(void **state)
 {
 	struct http *h = *state;
-	struct bytes all = {0};
+	struct bytes all = {};
 	struct http_client c;
 	size_t len, i;
 
@@ -264,7 +264,7 @@ client_that_sends_all_before_it_reads_sees_why_it_was_refused(void **state)
 				fail_msg("cut off after %zu bytes", sent);
 			if (len < 0)
 				len = 0;
-			http_step(h, NULL);
+			http_step(h, nullptr);
 		}
 		http_wait_closed(h, &c);
 		assert_int_equal(http_status(&c), cases[i].status);
@@ -457,10 +457,10 @@ mark_is_gone_with_the_last_connection_that_has_it(void **state)
 	http_wait(h, &b, "GET /b");
 	http_hang_up(&other);
 	http_hang_up(&a);
-	http_run_for(h, NULL, 50);
+	http_run_for(h, nullptr, 50);
 	assert_null(h->user);
 	http_hang_up(&b);
-	http_run_for(h, NULL, 50);
+	http_run_for(h, nullptr, 50);
 	assert_non_null(h->user);
 }
 

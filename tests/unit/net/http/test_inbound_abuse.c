@@ -297,7 +297,7 @@ is_served(void **state)
 static void
 flood(struct http *h, const char *start, const char *piece, int status)
 {
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	struct http_client c;
 
 	bytes_append_text(&text, start);
@@ -368,7 +368,7 @@ static void
 large_head_is_taken_up_to_its_limit(void **state)
 {
 	struct http *h = *state;
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	struct http_client c;
 	int more;
 
@@ -405,7 +405,7 @@ assert_last_reply(struct http *h, const char *request, int status,
 static void
 target_just_beyond_the_limit_is_blamed(void **state)
 {
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 
 	bytes_printf(&text, "GET /%08300d HTTP/1.1\r\n" HOST "\r\n%c", 0, '\0');
 	assert_last_reply(*state, (const char *)text.data, 414,

@@ -229,7 +229,7 @@ who_still_sends_gets_the_answer(void **state)
 			assert_int_equal(errno, EAGAIN);
 		else
 			sent += (size_t)n;
-		http_step(h, NULL);
+		http_step(h, nullptr);
 	}
 	http_wait(h, &c, "HTTP/1.1 413");
 	http_hang_up(&c);

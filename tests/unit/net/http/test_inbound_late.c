@@ -81,7 +81,7 @@ late_answers_leave_when_they_are_flushed(void **state)
 	assert_int_equal(c.got.len, 0);
 	inbound_flush(h->in);
 	assert_int_not_equal(inbound_timeout_ms(h->in), 0);
-	assert_true(recv(c.fd, &(char){0}, 1, 0) == 1);
+	assert_true(recv(c.fd, &(char){}, 1, 0) == 1);
 	http_hang_up(&c);
 }
 
@@ -115,7 +115,7 @@ writes_that_come_meanwhile_are_taken_in_the_same_turn(void **state)
 		inbound_run(h->in);
 		if (most < h->handled - before)
 			most = h->handled - before;
-		h->handle = NULL;
+		h->handle = nullptr;
 		http_run_for(h, &c, 5);
 	}
 	assert_true(most > 1);
@@ -138,7 +138,7 @@ client_that_never_rests_has_its_turn_like_others(void **state)
 	http_wait_handled(h, &c, 1);
 	inbound_run(h->in);
 	http_wait_handled(h, &c, h->handled + 1);
-	h->handle = NULL;
+	h->handle = nullptr;
 	http_run_for(h, &c, 20);
 	http_hang_up(&c);
 }
@@ -168,14 +168,14 @@ client_may_vanish_while_its_request_waits(void **state)
 		http_wait_handled(h, &c, (unsigned)i + 1);
 		http_hang_up(&c);
 	}
-	http_run_for(h, NULL, 50);
+	http_run_for(h, nullptr, 50);
 	for (i = 0; i < 4; i++) {
 		assert_int_equal(inbound_body(h->held[i]).len, 3);
 		assert_string_equal(inbound_path(h->held[i]), "/a");
 		assert_string_equal(inbound_header(h->held[i], "X"), "y");
 		http_answer(h, (size_t)i);
 	}
-	http_run_for(h, NULL, 20);
+	http_run_for(h, nullptr, 20);
 	h->holds = false;
 	http_connect(h, &c);
 	http_say(&c, HTTP_GET("/b"));
@@ -195,13 +195,13 @@ client_may_reset_while_its_request_waits(void **state)
 	http_wait_handled(h, &c, 1);
 	http_reset(&c);
 	while (!inbound_is_gone(h->held[0]))
-		http_step(h, NULL);
-	http_run_for(h, NULL, 20);
+		http_step(h, nullptr);
+	http_run_for(h, nullptr, 20);
 	assert_int_equal(inbound_counts(h->in).open, 0);
 	assert_string_equal(inbound_header(h->held[0], "Host"), "localhost");
 	assert_int_equal(inbound_scope(h->held[0]), SCOPE_NONE);
 	http_answer(h, 0);
-	http_run_for(h, NULL, 20);
+	http_run_for(h, nullptr, 20);
 }
 
 static void
@@ -235,7 +235,7 @@ close_ends_what_has_only_begun(void **state)
 	http_connect(h, &b);
 	http_say(&b, "POST /a HTTP/1.1\r\n" HTTP_HOST
 		     "Content-Length: 9\r\n\r\nab");
-	http_run_for(h, NULL, 20);
+	http_run_for(h, nullptr, 20);
 	http_close(h);
 	http_hang_up(&a);
 	http_hang_up(&b);
@@ -251,7 +251,7 @@ close_refuses_what_becomes_whole_meanwhile(void **state)
 	http_connect(h, &c);
 	http_say(&c,
 		 "POST /a HTTP/1.1\r\n" HTTP_HOST "Content-Length: 3\r\n\r\na");
-	http_run_for(h, NULL, 20);
+	http_run_for(h, nullptr, 20);
 	http_say(&c, "bc");
 	http_close(h);
 	assert_int_equal(h->handled, 0);

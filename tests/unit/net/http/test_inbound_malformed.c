@@ -56,7 +56,7 @@ malformed_request_is_told_from_half_sent_ones(void **state)
 		http_connect(h, &others[i]);
 		http_say(&others[i], halves[i][0]);
 	}
-	http_run_for(h, NULL, 100);
+	http_run_for(h, nullptr, 100);
 	for (cut = 0; cut < sizeof bad - 1; cut += 9) {
 		http_connect(h, &c);
 		http_send(&c, bad, cut);
@@ -83,11 +83,11 @@ malformed_requests_at_once_are_each_told(void **state)
 	} bad[] = {
 		{GET("foo\r\n"), 400},
 		{"GET /a HTTP/9.9\r\n" HOST "\r\n", 505},
-		{NULL, 414},
+		{nullptr, 414},
 		{POST(CHUNKED) "no number\r\n", 400},
 	};
 	struct http_client clients[40];
-	struct bytes endless = {.data = NULL};
+	struct bytes endless = {};
 	struct http *h = *state;
 	const char *text;
 	size_t i;
@@ -162,7 +162,7 @@ each_byte_of_a_header_is_checked(void **state)
 		assert_int_equal(is_whole(text, sizeof good - 1),
 				 c > ' ' && c < 0x7f &&
 					 strchr("\"(),/;<=>?@[\\]{}", c) ==
-						 NULL);
+						 nullptr);
 		for (at = value; good[at] != '\r'; at++) {
 			memcpy(text, good, sizeof good);
 			text[at] = (char)c;

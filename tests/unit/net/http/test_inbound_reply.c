@@ -45,7 +45,7 @@ static void
 answer(struct http *h, struct inbound_request *r)
 {
 	struct wanted *w = (struct wanted *)h;
-	struct bytes body = {0};
+	struct bytes body = {};
 	char name[] = "X-0";
 
 	for (; name[2] < '3'; name[2]++) {
@@ -82,7 +82,7 @@ check(const struct wanted *w, struct http_client *c)
 static void
 each_answer_has_its_own_headers_and_body(void **state)
 {
-	struct wanted w = {0};
+	struct wanted w = {};
 	struct http_client clients[CLIENTS];
 	struct http_client *c;
 	int i;
@@ -112,7 +112,7 @@ each_answer_has_its_own_headers_and_body(void **state)
 static void
 answer_with_broken_headers(struct http *h, struct inbound_request *r)
 {
-	struct bytes body = {0};
+	struct bytes body = {};
 
 	inbound_add_header(r, "X-1", "a\r\nX-2: b");
 	inbound_add_header(r, "X-3", "a\nX-4: b");
@@ -120,7 +120,7 @@ answer_with_broken_headers(struct http *h, struct inbound_request *r)
 	inbound_add_header(r, "X-6", "c");
 	bytes_append_text(&body, "short");
 	if (h->handled > 1)
-		bytes_append(&body, (uint8_t[4096]){0}, 4096);
+		bytes_append(&body, (uint8_t[4096]){}, 4096);
 	inbound_reply(r, 200, "text/plain", &body);
 }
 

@@ -35,7 +35,7 @@ uint64_t
 __wrap_clock_now_ms(void)
 {
 	/* A wait for something that never comes would not end otherwise. */
-	assert_true(time(NULL) < began + PATIENCE_S);
+	assert_true(time(nullptr) < began + PATIENCE_S);
 	return now_ms;
 }
 
@@ -50,7 +50,7 @@ static void
 answer_or_hold(struct http *h, struct inbound_request *r)
 {
 	(void)h;
-	if (strstr(inbound_path(r), "/hold") == NULL)
+	if (strstr(inbound_path(r), "/hold") == nullptr)
 		http_echo(r);
 }
 
@@ -59,7 +59,7 @@ setup(void **state)
 {
 	struct crowd *w = mem_alloc(1, sizeof *w);
 
-	began = time(NULL);
+	began = time(nullptr);
 	http_init(&w->http);
 	w->http.handle = answer_or_hold;
 	w->http.settings.max_connections = PLACES;
@@ -74,7 +74,7 @@ teardown(void **state)
 {
 	struct crowd *w = *state;
 
-	began = time(NULL);
+	began = time(nullptr);
 	http_close(&w->http);
 	while (w->count > 0)
 		http_hang_up(&w->clients[--w->count]);
@@ -90,7 +90,7 @@ settle(struct crowd *w)
 
 	for (round = 0; round < 3; round++) {
 		now_ms++;
-		http_step(&w->http, NULL);
+		http_step(&w->http, nullptr);
 		for (i = 0; i < w->count; i++)
 			http_read(&w->clients[i]);
 	}
@@ -104,8 +104,8 @@ arrive(struct crowd *w, unsigned host, const char *text)
 
 	http_connect_from(&w->http, c, INADDR_LOOPBACK - 1 + host);
 	http_say(c, text);
-	http_step(&w->http, NULL);
-	http_step(&w->http, NULL);
+	http_step(&w->http, nullptr);
+	http_step(&w->http, nullptr);
 	return c;
 }
 
@@ -297,11 +297,11 @@ newest_body_of_the_greediest_client_is_refused(void **state)
 static bool
 next_piece(void *user, struct bytes *out)
 {
-	const size_t len = user != NULL ? LARGE_BYTES : 1;
+	const size_t len = user != nullptr ? LARGE_BYTES : 1;
 
 	memset(bytes_reserve(out, len), '#', len);
 	out->len += len;
-	return user != NULL;
+	return user != nullptr;
 }
 
 static void
@@ -314,8 +314,8 @@ on_closed(void *user)
 static void
 answer_with_stream(struct http *h, struct inbound_request *r)
 {
-	inbound_stream(r, 200, NULL,
-		       strcmp(inbound_path(r), "/endless") == 0 ? h : NULL,
+	inbound_stream(r, 200, nullptr,
+		       strcmp(inbound_path(r), "/endless") == 0 ? h : nullptr,
 		       next_piece, on_closed);
 }
 
@@ -348,7 +348,7 @@ stream_waits_for_memory_until_an_unread_one_is_evicted(void **state)
 	for (i = 0; i < LEN(unread); i++)
 		http_reset(unread[i]);
 	while (inbound_counts(w->http.in).open > 1)
-		http_step(&w->http, NULL);
+		http_step(&w->http, nullptr);
 	assert_int_equal(inbound_counts(w->http.in).held_bytes, 0);
 }
 
@@ -389,7 +389,7 @@ static void
 time_behind_other_handshakes_does_not_count(void **state)
 {
 	struct crowd *w = *state;
-	struct http_client *c = NULL;
+	struct http_client *c = nullptr;
 	struct certs certs;
 
 	http_close(&w->http);
@@ -409,15 +409,15 @@ time_behind_other_handshakes_does_not_count(void **state)
 	inbound_run(w->http.in);
 	inbound_run(w->http.in);
 	now_ms += 2 * w->http.settings.header_deadline_ms;
-	while (recv(c->fd, &(char){0}, 1, MSG_PEEK | MSG_DONTWAIT) < 0 &&
+	while (recv(c->fd, &(char){}, 1, MSG_PEEK | MSG_DONTWAIT) < 0 &&
 	       errno == EAGAIN)
-		http_step(&w->http, NULL);
-	assert_int_equal(recv(c->fd, &(char){0}, 1, MSG_PEEK), 1);
+		http_step(&w->http, nullptr);
+	assert_int_equal(recv(c->fd, &(char){}, 1, MSG_PEEK), 1);
 	/* The client's own silence counts. */
 	assert_true(inbound_counts(w->http.in).open > 0);
 	now_ms += 2 * w->http.settings.header_deadline_ms;
 	while (inbound_counts(w->http.in).open > 0)
-		http_step(&w->http, NULL);
+		http_step(&w->http, nullptr);
 	certs_remove(&certs);
 }
 

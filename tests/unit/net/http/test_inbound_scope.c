@@ -13,10 +13,10 @@ ask(struct talk *t, const char *path, const char *scope)
 	int status;
 
 	snprintf(header, sizeof header, INBOUND_SCOPE ": %s",
-		 scope != NULL ? scope : "");
-	t->headers[0] = scope != NULL ? header : NULL;
+		 scope != nullptr ? scope : "");
+	t->headers[0] = scope != nullptr ? header : nullptr;
 	status = talk_ask(t, path);
-	t->headers[0] = NULL;
+	t->headers[0] = nullptr;
 	return status;
 }
 
@@ -27,7 +27,7 @@ member_asks_with_the_rights_of_its_client(void **state)
 		const char *scope;
 		int open, read, append, admin, member;
 	} all[] = {
-		{NULL, 200, 200, 200, 200, 200},
+		{nullptr, 200, 200, 200, 200, 200},
 		{"member", 200, 200, 200, 200, 200},
 		{"admin", 200, 200, 200, 200, 403},
 		{"append", 200, 200, 200, 403, 403},
@@ -78,10 +78,10 @@ least_of_several_scopes_counts(void **state)
 static void
 answer_if_from_a_member(struct http *h, struct inbound_request *r)
 {
-	struct bytes body = {.data = NULL};
+	struct bytes body = {};
 
 	(void)h;
-	inbound_reply(r, inbound_member(r) == 2 ? 200 : 409, NULL, &body);
+	inbound_reply(r, inbound_member(r) == 2 ? 200 : 409, nullptr, &body);
 }
 
 static void
@@ -93,7 +93,7 @@ client_of_a_member_is_no_member(void **state)
 	talk_begin(&t, CLEAR_TEXT_NONE);
 	t.http.handle = answer_if_from_a_member;
 	talk_be(&t, "member-2");
-	assert_int_equal(ask(&t, "/admin", NULL), 200);
+	assert_int_equal(ask(&t, "/admin", nullptr), 200);
 	assert_int_equal(ask(&t, "/admin", "admin"), 409);
 	talk_end(&t);
 }
@@ -110,7 +110,7 @@ others_gain_nothing_by_naming_a_scope(void **state)
 	assert_int_equal(ask(&t, "/admin", "member"), 403);
 	talk_be(&t, "bob");
 	assert_int_equal(ask(&t, "/append", "append"), 403);
-	talk_be(&t, NULL);
+	talk_be(&t, nullptr);
 	assert_int_equal(ask(&t, "/member", "member"), 403);
 	talk_end(&t);
 }

@@ -152,7 +152,7 @@ client_that_left_before_it_was_heard_is_let_go(void **state)
 		assert_int_equal(http_count(&c, "GET /a"), i == 2);
 		http_hang_up(&c);
 	}
-	http_run_for(h, NULL, 20);
+	http_run_for(h, nullptr, 20);
 	assert_int_equal(inbound_counts(h->in).open, 0);
 	assert_int_equal(inbound_counts(h->in).reaped, 0);
 }

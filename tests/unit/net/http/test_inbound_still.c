@@ -79,11 +79,11 @@ reader_that_stands_still_is_let_go(void **state)
 	begin(h, &c, &s);
 	do {
 		asked = s.asked;
-		http_run_for(h, NULL, 50);
+		http_run_for(h, nullptr, 50);
 	} while (s.asked > asked);
 	assert_int_equal(s.closed, 0);
 	skipped_ms += LONG_MS;
-	http_run_for(h, NULL, 50);
+	http_run_for(h, nullptr, 50);
 	assert_int_equal(s.closed, 1);
 	assert_int_equal(inbound_counts(h->in).reaped, 1);
 	http_hang_up(&c);
@@ -92,7 +92,7 @@ reader_that_stands_still_is_let_go(void **state)
 static void
 reader_who_has_all_may_wait(void **state)
 {
-	struct source s = {.is_endless = false};
+	struct source s = {};
 	struct http *h = *state;
 	struct http_client c;
 

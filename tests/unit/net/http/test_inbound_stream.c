@@ -59,7 +59,7 @@ closed(void *user)
 	struct source *s = user;
 
 	s->closed++;
-	s->stream = NULL;
+	s->stream = nullptr;
 	bytes_close(&s->ready);
 }
 
@@ -203,7 +203,7 @@ start_unchanged(struct http *h, struct inbound_request *r)
 	struct source *s = h->user;
 
 	inbound_set_length(r, 5);
-	s->stream = inbound_stream(r, 304, NULL, s, next, closed);
+	s->stream = inbound_stream(r, 304, nullptr, s, next, closed);
 }
 
 static void
@@ -268,7 +268,7 @@ http_1_0_is_reset_although_a_child_has_its_socket(void **state)
 	http_wait_closed(&w->http, &w->client);
 	assert_true(w->client.is_reset);
 	assert_int_equal(kill(child, SIGKILL), 0);
-	assert_int_equal(waitpid(child, NULL, 0), child);
+	assert_int_equal(waitpid(child, nullptr, 0), child);
 }
 
 static void
@@ -325,7 +325,7 @@ reader_that_does_not_read_is_not_sent_more(void **state)
 	/* It stops, however long the sockets take to fill. */
 	do {
 		asked = w->source.asked;
-		http_run_for(&w->http, NULL, 50);
+		http_run_for(&w->http, nullptr, 50);
 		assert_true(w->source.given_bytes < HELD_ON_THE_WAY);
 	} while (w->source.given_bytes == 0 || w->source.asked != asked);
 	/* It reads on, and so the stream goes on. */
@@ -343,7 +343,7 @@ wake_after_the_end_is_harmless(void **state)
 	begin(w);
 	w->source.is_endless = true;
 	inbound_wake(w->source.stream);
-	http_run_for(&w->http, NULL, 50); /* Not read: the socket is full. */
+	http_run_for(&w->http, nullptr, 50); /* Not read: the socket is full. */
 	w->source.is_endless = false;
 	w->source.is_over = true;
 	for (i = 0; i < 100 && w->source.closed == 0; i++) {
@@ -364,7 +364,7 @@ reader_that_vanishes_while_it_waits_is_noticed_at_once(void **state)
 	begin(w);
 	http_hang_up(&w->client);
 	for (i = 0; i < 500 && w->source.closed == 0; i++)
-		http_step(&w->http, NULL);
+		http_step(&w->http, nullptr);
 	assert_int_equal(w->source.closed, 1);
 }
 
@@ -387,16 +387,16 @@ stream_for_a_client_that_has_gone_is_closed(void **state)
 {
 	struct world *w = *state;
 
-	w->http.handle = NULL;
+	w->http.handle = nullptr;
 	w->http.holds = true;
 	http_say(&w->client, REQUEST);
 	http_wait_handled(&w->http, &w->client, 1);
 	http_reset(&w->client);
 	while (!inbound_is_gone(w->http.held[0]))
-		http_step(&w->http, NULL);
+		http_step(&w->http, nullptr);
 	start_stream(&w->http, w->http.held[0]);
 	assert_int_equal(w->source.closed, 0);
-	http_step(&w->http, NULL);
+	http_step(&w->http, nullptr);
 	assert_int_equal(w->source.closed, 1);
 	assert_int_equal(w->source.asked, 0);
 }
@@ -411,7 +411,7 @@ reader_that_vanishes_in_the_midst_is_noticed(void **state)
 	inbound_wake(w->source.stream);
 	http_run_for(&w->http, &w->client, 20);
 	http_hang_up(&w->client);
-	http_run_for(&w->http, NULL, 50);
+	http_run_for(&w->http, nullptr, 50);
 	assert_int_equal(w->source.closed, 1);
 }
 
@@ -446,7 +446,7 @@ close_ends_a_stream_that_is_stuck(void **state)
 	begin(w);
 	w->source.is_endless = true;
 	inbound_wake(w->source.stream);
-	http_run_for(&w->http, NULL, 50);
+	http_run_for(&w->http, nullptr, 50);
 	http_close(&w->http);
 	assert_int_equal(w->source.closed, 1);
 }
@@ -498,7 +498,7 @@ stream_may_start_late(void **state)
 {
 	struct world *w = *state;
 
-	w->http.handle = NULL;
+	w->http.handle = nullptr;
 	w->http.holds = true;
 	http_say(&w->client, REQUEST);
 	http_wait_handled(&w->http, &w->client, 1);

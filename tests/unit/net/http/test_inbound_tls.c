@@ -66,7 +66,7 @@ strangers_are_told_why(void **state)
 	assert_int_equal(talk_ask(&t, "/open"), 200);
 	assert_int_equal(talk_ask(&t, "/read"), 403);
 	assert_true(talk_says(&t, "the certificate is of another authority"));
-	talk_be(&t, NULL);
+	talk_be(&t, nullptr);
 	assert_int_equal(talk_ask(&t, "/open"), 403);
 	assert_true(talk_says(&t, "only encrypted requests are answered here"));
 	talk_end(&t);
@@ -79,12 +79,12 @@ clear_text_is_for_neighbours_but_not_as_members(void **state)
 
 	(void)state;
 	talk_begin(&t, CLEAR_TEXT_LOOPBACK);
-	talk_be(&t, NULL);
+	talk_be(&t, nullptr);
 	assert_int_equal(talk_ask(&t, "/admin"), 200);
 	assert_int_equal(talk_ask(&t, "/member"), 403);
 	talk_end(&t);
 	talk_begin(&t, CLEAR_TEXT_ALL);
-	talk_be(&t, NULL);
+	talk_be(&t, nullptr);
 	assert_int_equal(talk_ask(&t, "/member"), 200);
 	talk_end(&t);
 }
@@ -92,7 +92,7 @@ clear_text_is_for_neighbours_but_not_as_members(void **state)
 static void
 large_bodies_go_both_ways(void **state)
 {
-	struct bytes body = {.data = NULL};
+	struct bytes body = {};
 	struct talk t;
 	size_t i;
 
@@ -165,7 +165,7 @@ start_some(struct talk *t, bool is_peer)
 
 	t->ended = t->good = t->late = t->steps = 0;
 	for (i = 0; i < 5; i++)
-		talk_start(t, "/member", (struct slice){NULL, 0}, is_peer);
+		talk_start(t, "/member", (struct slice){nullptr, 0}, is_peer);
 	while (t->ended < 5)
 		talk_await(t);
 	assert_int_equal(t->good + t->late, 5);
@@ -173,7 +173,7 @@ start_some(struct talk *t, bool is_peer)
 		assert_in_range(t->steps, 1, 100);
 	while (t->good < 5)
 		assert_int_equal(talk_ask_with(t, "/member",
-					       (struct slice){NULL, 0},
+					       (struct slice){nullptr, 0},
 					       is_peer),
 				 200);
 }
@@ -190,24 +190,25 @@ who_may_speaks_clear_text_until_tls_is_wanted(void **state)
 	(void)state;
 	for (is_peer = 0; is_peer < 2; is_peer++) {
 		talk_begin(&t, CLEAR_TEXT_NONE);
-		talk_be(&t, NULL);
+		talk_be(&t, nullptr);
 		files = certs_files(&t.certs, "member-2");
 		outbound_use_tls(t.out, &files, true);
 		start_some(&t, is_peer);
 		for (is_safe = 1; is_safe >= 0; is_safe--) {
-			assert_int_equal(talk_ask_with(&t, "/member",
-						       (struct slice){NULL, 0},
-						       is_peer),
-					 200);
+			assert_int_equal(
+				talk_ask_with(&t, "/member",
+					      (struct slice){nullptr, 0},
+					      is_peer),
+				200);
 			if (!is_safe)
 				break;
 			http_close(&t.http);
 			t.http.settings.clear_text = CLEAR_TEXT_ALL;
-			talk_serve(&t, NULL);
+			talk_serve(&t, nullptr);
 		}
 		talk_be(&t, "member-2");
 		assert_int_equal(talk_ask_with(&t, "/x",
-					       (struct slice){NULL, 0},
+					       (struct slice){nullptr, 0},
 					       is_peer),
 				 0);
 		talk_end(&t);
@@ -227,7 +228,7 @@ revoked_server_is_refused(void **state)
 	talk_begin(&t, CLEAR_TEXT_NONE);
 	assert_int_equal(rk_cert_revoke(t.certs.dir, "member 1", &count, &err),
 			 RK_OK);
-	talk_be(&t, NULL);
+	talk_be(&t, nullptr);
 	files = certs_files(&t.certs, "member-2");
 	mem_free(files.revoked);
 	files.revoked = file_path(t.certs.dir, "revoked.pem");
@@ -254,7 +255,7 @@ new_files_count_for_the_next_call(void **state)
 	for (is_peer = 0; is_peer < 2; is_peer++) {
 		talk_be(&t, "bob");
 		assert_int_equal(talk_ask_with(&t, "/member",
-					       (struct slice){NULL, 0},
+					       (struct slice){nullptr, 0},
 					       is_peer),
 				 403);
 		files = certs_files(&t.certs, "member-2");
@@ -263,7 +264,7 @@ new_files_count_for_the_next_call(void **state)
 		trust_unref(trust);
 		outbound_renew_tls(t.out, &files);
 		assert_int_equal(talk_ask_with(&t, "/member",
-					       (struct slice){NULL, 0},
+					       (struct slice){nullptr, 0},
 					       is_peer),
 				 200);
 	}
@@ -274,7 +275,7 @@ new_files_count_for_the_next_call(void **state)
 static void
 new_files_leave_a_member_no_moment_without_a_connection(void **state)
 {
-	const struct slice none = {NULL, 0};
+	const struct slice none = {nullptr, 0};
 	struct tls_files files;
 	struct talk t;
 
@@ -311,15 +312,15 @@ be(struct talk *t, const char *name)
 {
 	struct tls_files files;
 
-	if (name == NULL || strcmp(name, "nobody") != 0) {
+	if (name == nullptr || strcmp(name, "nobody") != 0) {
 		talk_be(t, name);
 		return;
 	}
-	talk_be(t, NULL);
+	talk_be(t, nullptr);
 	files = certs_files(&t->certs, "");
 	mem_free(files.cert);
 	mem_free(files.key);
-	files.cert = files.key = NULL;
+	files.cert = files.key = nullptr;
 	outbound_use_tls(t->out, &files, false);
 }
 
@@ -344,10 +345,10 @@ static void
 answer_if_it_speaks(struct http *h, struct inbound_request *r)
 {
 	rk_id member = (rk_id)(strchr(inbound_url(r), '?')[1] - '0');
-	struct bytes body = {.data = NULL};
+	struct bytes body = {};
 
 	(void)h;
-	inbound_reply(r, inbound_speaks_for(r, member) ? 200 : 409, NULL,
+	inbound_reply(r, inbound_speaks_for(r, member) ? 200 : 409, nullptr,
 		      &body);
 }
 
@@ -355,12 +356,12 @@ static void
 member_speaks_only_for_itself(void **state)
 {
 	static const struct {
-		const char *name; /* NULL: in clear text. */
+		const char *name; /* Null: in clear text. */
 		int as_1, as_2;
 	} all[] = {
 		{"", 200, 409},      {"member-2", 409, 200},
 		{"alice", 409, 409}, {"nobody", 409, 409},
-		{NULL, 200, 200},
+		{nullptr, 200, 200},
 	};
 	struct talk t;
 	size_t i;
@@ -388,9 +389,9 @@ revoked_client_gets_no_reply_that_was_waiting(void **state)
 	talk_begin(&t, CLEAR_TEXT_NONE);
 	t.http.holds = true;
 	talk_be(&t, "alice");
-	talk_start(&t, "/read", (struct slice){NULL, 0}, false);
+	talk_start(&t, "/read", (struct slice){nullptr, 0}, false);
 	while (t.http.handled == 0) {
-		http_step(&t.http, NULL);
+		http_step(&t.http, nullptr);
 		outbound_run(t.out);
 	}
 	assert_int_equal(rk_cert_revoke(t.certs.dir, "alice", &count, &err),

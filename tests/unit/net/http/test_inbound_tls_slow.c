@@ -103,13 +103,13 @@ connection_that_a_child_still_holds_is_over(void **state)
 		_exit(0);
 	}
 	while (inbound_counts(t.http.in).open > 0)
-		http_step(&t.http, NULL);
+		http_step(&t.http, nullptr);
 	http_say(&c, "more");
 	assert_int_equal(
 		poll(&(struct pollfd){inbound_fd(t.http.in), POLLIN, 0}, 1, 50),
 		0);
 	assert_int_equal(kill(child, SIGKILL), 0);
-	assert_int_equal(waitpid(child, NULL, 0), child);
+	assert_int_equal(waitpid(child, nullptr, 0), child);
 	http_hang_up(&c);
 	end(&t);
 }
@@ -123,7 +123,7 @@ static void
 answer_long(struct http *h, struct inbound_request *r)
 {
 	unsigned size = (unsigned)atoi(inbound_url(r) + strlen("/open?"));
-	struct bytes body = {.data = NULL};
+	struct bytes body = {};
 
 	(void)h;
 	while (body.len < size)
@@ -150,7 +150,7 @@ mute_open(struct slow *t, struct mute *m,
 	gnutls_credentials_set(m->session, GNUTLS_CRD_CERTIFICATE, nobody);
 	gnutls_transport_set_int(m->session, m->c.fd);
 	do {
-		http_step(&t->http, NULL);
+		http_step(&t->http, nullptr);
 		rc = gnutls_handshake(m->session);
 	} while (rc == GNUTLS_E_AGAIN);
 	assert_int_equal(rc, 0);
@@ -193,10 +193,10 @@ who_reads_nothing_keeps_nobody_busy(void **state)
 	step = kernel_takes() / 20;
 	for (i = 0; i < LEN(all); i++)
 		mute_open(&t, &all[i], nobody, (unsigned)(i + 10) * step);
-	http_run_for(&t.http, NULL, 300);
+	http_run_for(&t.http, nullptr, 300);
 	end_ms = clock_now_ms() + 5000;
 	while (is_busy(&t) && clock_now_ms() < end_ms)
-		http_run_for(&t.http, NULL, 10);
+		http_run_for(&t.http, nullptr, 10);
 	assert_false(is_busy(&t));
 	assert_in_range(inbound_counts(t.http.in).open, 1, LEN(all));
 	for (i = 0; i < LEN(all); i++) {
@@ -206,7 +206,7 @@ who_reads_nothing_keeps_nobody_busy(void **state)
 	/* Before the idle limit would close them. */
 	end_ms = clock_now_ms() + 5000;
 	while (inbound_counts(t.http.in).open != 0 && clock_now_ms() < end_ms)
-		http_step(&t.http, NULL);
+		http_step(&t.http, nullptr);
 	assert_int_equal(inbound_counts(t.http.in).open, 0);
 	gnutls_certificate_free_credentials(nobody);
 	end(&t);
@@ -227,7 +227,7 @@ closing_comes_with_the_answer(void **state)
 	assert_int_equal(gnutls_certificate_allocate_credentials(&nobody), 0);
 	mute_open(&t, &m, nobody, 100);
 	do {
-		http_step(&t.http, NULL);
+		http_step(&t.http, nullptr);
 		n = gnutls_record_recv(m.session, piece, sizeof piece);
 	} while (n > 0 || n == GNUTLS_E_AGAIN);
 	assert_int_equal(n, 0);
@@ -261,12 +261,11 @@ static void
 count_answered(struct http *h, struct inbound_request *r)
 {
 	const struct http_client *c = h->user;
-	struct bytes body = {.data = NULL};
+	struct bytes body = {};
 	unsigned count = 0;
 
-	for (; c->tls != NULL; c++)
-		count +=
-			recv(c->fd, &(char){0}, 1, MSG_PEEK | MSG_DONTWAIT) > 0;
+	for (; c->tls != nullptr; c++)
+		count += recv(c->fd, &(char){}, 1, MSG_PEEK | MSG_DONTWAIT) > 0;
 	bytes_printf(&body, "%u handshakes", count);
 	inbound_reply(r, 200, "text/plain", &body);
 }
@@ -274,7 +273,7 @@ count_answered(struct http *h, struct inbound_request *r)
 static void
 requests_do_not_wait_for_handshakes(void **state)
 {
-	struct http_client all[21] = {{.tls = NULL}}, *c, *last = &all[20];
+	struct http_client all[21] = {{.tls = nullptr}}, *c, *last = &all[20];
 	struct slow t;
 
 	(void)state;
@@ -284,12 +283,12 @@ requests_do_not_wait_for_handshakes(void **state)
 	for (c = all; c <= last; c++)
 		http_connect(&t.http, c);
 	while (inbound_counts(t.http.in).open < LEN(all))
-		http_step(&t.http, NULL);
+		http_step(&t.http, nullptr);
 	for (c = all; c < last; c++) {
 		c->tls = tls_client_new(c->fd);
 		http_read(c);
 	}
-	http_step(&t.http, NULL);
+	http_step(&t.http, nullptr);
 	http_say(last, HTTP_GET("/open"));
 	http_wait(&t.http, last, " handshakes");
 	assert_in_range(atoi(strstr(http_text(last), "\r\n\r\n")), 0, 15);

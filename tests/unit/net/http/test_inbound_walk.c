@@ -196,7 +196,7 @@ tale_ended(void *user)
 	struct tale *t = user;
 
 	bytes_close(&t->text);
-	*t = (struct tale){.stream = NULL};
+	*t = (struct tale){};
 }
 
 /* Answer as http_echo() does, but later. */
@@ -221,7 +221,7 @@ answer_some(struct walk *w)
 	struct inbound_request *r;
 	size_t i;
 
-	if (t->stream != NULL) {
+	if (t->stream != nullptr) {
 		t->may_go_on = true;
 		inbound_wake(t->stream);
 	}
@@ -230,7 +230,7 @@ answer_some(struct walk *w)
 	i = below(w, w->held_count);
 	r = w->held[i];
 	w->held[i] = w->held[--w->held_count];
-	if (t->stream == NULL && below(w, 2) == 0)
+	if (t->stream == nullptr && below(w, 2) == 0)
 		begin_tale(t, r);
 	else
 		http_echo(r);
@@ -243,7 +243,7 @@ add_request(struct walk *w, struct walker *c, unsigned number)
 {
 	bool is_put = below(w, 2) == 0;
 	size_t len = is_put ? below(w, 4) == 0 ? LARGE : 3 : 0;
-	struct bytes body = {.data = NULL};
+	struct bytes body = {};
 	char path[32];
 
 	snprintf(path, sizeof path, "/%u.%u", w->sessions, number);
@@ -297,7 +297,7 @@ begin(struct walk *w, struct walker *c)
 	else if (below(w, 2) == 0)
 		bytes_append_text(&c->text, "GET /half HTTP/1.1\r\nHo");
 	http_connect(w->http, &c->c);
-	if (w->http->settings.trust != NULL)
+	if (w->http->settings.trust != nullptr)
 		c->c.tls = tls_client_new(c->c.fd);
 }
 
@@ -311,7 +311,7 @@ say_more(struct walk *w, struct walker *c)
 		return;
 	if (below(w, 3) == 0)
 		left = 1 + below(w, left);
-	n = c->c.tls != NULL
+	n = c->c.tls != nullptr
 		    ? tls_client_send(c->c.tls, c->text.data + c->sent, left)
 		    : send(c->c.fd, c->text.data + c->sent, left,
 			   MSG_NOSIGNAL | MSG_DONTWAIT);
@@ -327,18 +327,18 @@ read_replies(const struct http_client *c, struct bytes *out)
 	size_t left, len;
 	int status;
 
-	while ((end = strstr(at, "\r\n\r\n")) != NULL) {
+	while ((end = strstr(at, "\r\n\r\n")) != nullptr) {
 		end += 4;
 		status = atoi(at + strlen("HTTP/1.1 "));
 		length = strstr(at, "Content-Length: ");
 		left = c->got.len - (size_t)(end - http_text(c));
 		len = 0;
-		if (status != 100 && length != NULL && length < end)
-			len = strtoul(length + 16, NULL, 10);
+		if (status != 100 && length != nullptr && length < end)
+			len = strtoul(length + 16, nullptr, 10);
 		if (len > left)
 			return;
-		if (status >= 400 &&
-		    memmem(at, (size_t)(end - at), "problem+json", 12) != NULL)
+		if (status >= 400 && memmem(at, (size_t)(end - at),
+					    "problem+json", 12) != nullptr)
 			bytes_printf(out, "%d problem\n", status);
 		else if (status != 100)
 			bytes_printf(out, "%d %.*s", status, (int)len, end);
@@ -350,7 +350,7 @@ read_replies(const struct http_client *c, struct bytes *out)
 static bool
 check(const struct walker *c)
 {
-	struct bytes got = {.data = NULL};
+	struct bytes got = {};
 	bool is_all;
 
 	read_replies(&c->c, &got);
@@ -431,7 +431,7 @@ walk(struct http *h, unsigned sessions)
 	end_ms = clock_now_ms() + PATIENCE_MS;
 	while (inbound_counts(h->in).open > 0 || w.held_count > 0) {
 		assert_true(clock_now_ms() < end_ms);
-		http_step(h, NULL);
+		http_step(h, nullptr);
 		answer_some(&w);
 	}
 	for (i = 0; i < CLIENTS; i++)

@@ -54,24 +54,24 @@ stop(struct rk_member_status *m)
 	m->stream.contact_ms_ago = 3 * 3600000;
 }
 
-/* The verdict must have `verdict`, and the page `on_page` unless it is NULL. */
+/* The verdict must have `verdict`, and the page `on_page` unless it is null. */
 static void
 expect(struct fixture *f, const char *verdict, const char *tolerance,
        const char *on_page)
 {
 	struct rk_cluster_status s = {.members = f->members, .count = 3};
-	struct bytes page = {.data = NULL};
+	struct bytes page = {};
 	char text[1024];
 
 	verdict_judge(&s);
 	rk_cluster_status_text(&s, text, sizeof text);
-	if (strstr(text, verdict) == NULL)
+	if (strstr(text, verdict) == nullptr)
 		fail_msg("%s", text);
 	rk_cluster_tolerance_text(&s, text, sizeof text);
 	assert_string_equal(text, tolerance);
 	view_write(&page, &(struct view){.status = &s, .self = f->members});
 	bytes_append_char(&page, '\0');
-	if (on_page != NULL)
+	if (on_page != nullptr)
 		assert_non_null(strstr((const char *)page.data, on_page));
 	else
 		assert_null(strstr((const char *)page.data, "<b>Copies"));
@@ -92,7 +92,7 @@ witness_is_not_behind_in_applying(void **state)
 	expect(&f,
 	       "healthy: leader 1 in term 0, 3 of 3 members up; member 3 is a "
 	       "witness",
-	       "any one member may fail", NULL);
+	       "any one member may fail", nullptr);
 }
 
 static void
@@ -158,7 +158,8 @@ witness_that_leads_is_no_leader(void **state)
 	       "which only member 1 has: start member 1;",
 	       "start member 1", "which only member 1 has");
 	f.members[2].first = 812;
-	expect(&f, "no-quorum: no leader;", "no leader has a majority", NULL);
+	expect(&f, "no-quorum: no leader;", "no leader has a majority",
+	       nullptr);
 }
 
 static void
@@ -175,14 +176,14 @@ voters_that_are_apart_cost_the_tolerance(void **state)
 	expect(&f,
 	       "degraded: member 2: cannot reach member 3: timed out; member "
 	       "3: cannot reach member 2: timed out; l",
-	       NEXT, NULL);
+	       NEXT, nullptr);
 	/* A cause comes before its effect. */
 	strcpy(f.members[2].error, "its certificate has expired");
 	f.members[2].json = (char[]){"{\"error_kind\":\"certificate\"}"};
 	expect(&f,
 	       "degraded: member 3: its certificate has expired; member 2: "
 	       "cannot reach member 3: timed out; l",
-	       NEXT, NULL);
+	       NEXT, nullptr);
 }
 
 static void
@@ -196,11 +197,11 @@ leader_that_cannot_reach_a_running_member_is_named(void **state)
 	f.members[1].stream.contact_ms_ago = 60000;
 	/* It has only just started. */
 	expect(&f, "member 2: does not follow the leader; leader 1", NEXT,
-	       NULL);
+	       nullptr);
 	f.members[1].uptime_ms = 60000;
 	expect(&f,
 	       "follow the leader; member 1: cannot reach member 2; leader 1",
-	       NEXT, NULL);
+	       NEXT, nullptr);
 }
 
 static void
@@ -216,7 +217,7 @@ cluster_that_commits_nothing_has_no_quorum(void **state)
 	expect(&f,
 	       "no-quorum: nothing was committed for 7 s; member 2: the disk "
 	       "hangs; l",
-	       "no leader has a majority", NULL);
+	       "no leader has a majority", nullptr);
 }
 
 int

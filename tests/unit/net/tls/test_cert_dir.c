@@ -84,7 +84,7 @@ keys_are_for_their_owner_alone(void **state)
 static void
 nothing_is_overwritten(void **state)
 {
-	static const char *const hosts[] = {"a", NULL};
+	static const char *const hosts[] = {"a", nullptr};
 	struct rk_error err;
 
 	(void)state;
@@ -111,7 +111,7 @@ open_sound(const struct tls_files *files, struct rk_error *err)
 
 	if (rc != RK_OK)
 		return rc;
-	if (trust_own_fault(trust) != NULL)
+	if (trust_own_fault(trust) != nullptr)
 		rc = error_set(err, RK_USAGE, "%s", trust_own_fault(trust));
 	trust_unref(trust);
 	return rc;
@@ -162,7 +162,7 @@ expired_certificate_is_none(void **state)
 		rk_cert_client(certs.dir, "late", RK_SCOPE_READ, 1000, &err),
 		RK_OK);
 	while (mix("late", "", &err) == RK_OK)
-		nanosleep(&second, NULL);
+		nanosleep(&second, nullptr);
 	assert_non_null(strstr(err.text, "has expired"));
 }
 
@@ -184,7 +184,7 @@ on_cert(void *user, const struct rk_cert *cert)
 static void
 revoked_ones_are_listed_and_refused(void **state)
 {
-	struct listed l = {.count = 0};
+	struct listed l = {};
 	struct tls_files files;
 	struct rk_error err;
 	size_t count;
@@ -245,7 +245,7 @@ add_token_line(struct bytes *list, const char *token, const char *rest)
 	uint8_t hash[SECRET_HASH];
 	size_t i;
 
-	trust_token_hash(token, strstr(rest, TOKEN_KEYS) != NULL, hash);
+	trust_token_hash(token, strstr(rest, TOKEN_KEYS) != nullptr, hash);
 	for (i = 0; i < sizeof hash; i++)
 		bytes_printf(list, "%02x", hash[i]);
 	bytes_printf(list, " %s\n", rest);
@@ -254,8 +254,8 @@ add_token_line(struct bytes *list, const char *token, const char *rest)
 static void
 each_of_many_tokens_has_its_last_line(void **state)
 {
-	struct trust t = {.tokens = NULL};
-	struct bytes list = {.data = NULL};
+	struct trust t = {};
+	struct bytes list = {};
 	char token[16], rest[48];
 	struct rk_error err;
 	struct who who;
@@ -288,8 +288,8 @@ static void
 new_certificate_is_like_the_old_one(void **state)
 {
 	struct cert_spec spec = {.who = who_member(2)};
-	struct bytes key = {.data = NULL}, request = {.data = NULL};
-	struct bytes cert = {.data = NULL}, old = {.data = NULL};
+	struct bytes key = {}, request = {};
+	struct bytes cert = {}, old = {};
 	struct cert_info facts;
 	struct rk_error err;
 	char text[4096];
@@ -325,18 +325,18 @@ new_certificate_is_like_the_old_one(void **state)
 }
 
 /* Sign a certificate for member 2 that the directory then knows nothing of,
- * like an old copy of the authority. It renews `like`, unless that is NULL. */
+ * like an old copy of the authority. It renews `like`, unless that is null. */
 static enum rk_code
 sign_unrecorded(const struct bytes *like, struct bytes *cert)
 {
-	struct bytes key = {.data = NULL}, request = {.data = NULL};
+	struct bytes key = {}, request = {};
 	struct cert_spec spec = {.who = who_member(2)};
 	struct cert_info facts;
 	struct rk_error err;
 	enum rk_code rc;
 	char name[64];
 
-	if (like != NULL)
+	if (like != nullptr)
 		spec.like = (struct slice){like->data, like->len};
 	cert->len = 0;
 	assert_int_equal(authority_make_key(&key, &err), RK_OK);
@@ -378,12 +378,12 @@ revoke_name(const char *name)
 static void
 revocation_of_a_name_divides_its_certificates(void **state)
 {
-	struct bytes cert = {.data = NULL}, renewed = {.data = NULL};
+	struct bytes cert = {}, renewed = {};
 	int round;
 
 	(void)state;
 	for (round = 0; round < 40; round++) {
-		assert_int_equal(sign_unrecorded(NULL, &cert), RK_OK);
+		assert_int_equal(sign_unrecorded(nullptr, &cert), RK_OK);
 		assert_int_equal(sign_unrecorded(&cert, &renewed), RK_OK);
 		if (round == 0)
 			revoke_name("alice");
@@ -401,20 +401,20 @@ revocation_of_a_name_divides_its_certificates(void **state)
 static void
 copy_that_lacks_earlier_revocations_revokes_all_the_same(void **state)
 {
-	struct bytes cert = {.data = NULL};
-	struct lists lost = {0};
+	struct bytes cert = {};
+	struct lists lost = {};
 	struct rk_error err;
 
 	(void)state;
 	revoke_name("member 2");
-	assert_int_equal(sign_unrecorded(NULL, &cert), RK_OK);
+	assert_int_equal(sign_unrecorded(nullptr, &cert), RK_OK);
 	assert_int_equal(lists_read(certs.dir, &lost, &err), RK_OK);
 	assert_int_equal(unlink(path("revoked.pem")), 0);
 	revoke_name("member 2");
 	assert_true(is_revoked(&cert));
 	assert_int_equal(cert_dir_merge(certs.dir, &lost, &err), RK_OK);
 	assert_true(is_revoked(&cert));
-	assert_int_equal(sign_unrecorded(NULL, &cert), RK_OK);
+	assert_int_equal(sign_unrecorded(nullptr, &cert), RK_OK);
 	assert_false(is_revoked(&cert));
 	lists_close(&lost);
 	bytes_close(&cert);
@@ -431,12 +431,12 @@ list_that_cannot_be_read_is_not_taken_for_none(void **state)
 
 	(void)state;
 	unlink(files.revoked);
-	assert_int_equal(trust_read_client(&files, NULL, NULL, &t, &err),
+	assert_int_equal(trust_read_client(&files, nullptr, nullptr, &t, &err),
 			 RK_OK);
 	trust_unref(t);
 	/* Root could read any file. */
 	assert_int_equal(symlink("revoked.pem", files.revoked), 0);
-	assert_int_equal(trust_read_client(&files, NULL, NULL, &t, &err),
+	assert_int_equal(trust_read_client(&files, nullptr, nullptr, &t, &err),
 			 RK_USAGE);
 	assert_non_null(strstr(err.text, "revoked.pem: "));
 	trust_files_free(&files);
@@ -446,14 +446,14 @@ list_that_cannot_be_read_is_not_taken_for_none(void **state)
 static void
 copy_in_memory_has_a_new_name(void **state)
 {
-	struct bytes list = {.data = NULL};
+	struct bytes list = {};
 	char names[8][128];
 	size_t i, k;
 
 	(void)state;
 	bytes_append_text(&list, "list");
 	for (i = 0; i < LEN(names); i++) {
-		struct tls_files files = {.held_count = 0};
+		struct tls_files files = {};
 
 		assert_true(trust_files_put(&files, &files.revoked, &list));
 		snprintf(names[i], sizeof names[i], "%s", files.revoked);

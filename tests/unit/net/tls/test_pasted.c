@@ -27,7 +27,7 @@ pipe_of(const char *text, enum encoding how, int *writer)
 {
 	static const char *const marks[ENCODINGS] = {
 		"", "\xef\xbb\xbf", "\xff\xfe", "\xfe\xff", ""};
-	struct bytes b = {.data = NULL};
+	struct bytes b = {};
 	int fds[2];
 
 	bytes_append_text(&b, marks[how]);
@@ -155,7 +155,7 @@ expand(struct bytes *out, const char *text, size_t len)
 static void
 file_gives_its_token_or_is_blamed(void **state)
 {
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	const struct row *row;
 	char token[RK_TOKEN];
 	struct rk_error err;

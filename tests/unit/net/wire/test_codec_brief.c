@@ -131,7 +131,7 @@ follower_that_has_restarted_refuses_a_brief_heartbeat(void **state)
 {
 	(void)state;
 	exchange(false, false);
-	t.follower = (struct briefs){0};
+	t.follower = (struct briefs){};
 	send_heartbeat();
 	assert_false(brief_decode(&t.follower, peers_slice(&t.request_body),
 				  &t.got));

@@ -130,7 +130,7 @@ parse_refuses_what_is_no_list_of_members(void **state)
 static void
 parse_refuses_too_many_and_too_long(void **state)
 {
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	struct configuration c;
 	struct addresses a;
 	int i;
@@ -185,7 +185,7 @@ valid_urls_are_plain(void **state)
 static void
 addresses_are_replaced_and_full_at_last(void **state)
 {
-	struct addresses a = {.count = 0};
+	struct addresses a = {};
 	rk_id id;
 
 	(void)state;
@@ -210,7 +210,7 @@ static const char joint[] =
 static void
 configuration_is_the_same_text_again(void **state)
 {
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 	struct configuration c;
 	struct addresses a;
 	struct rk_error err = {.code = RK_OK};
@@ -231,7 +231,7 @@ configuration_is_the_same_text_again(void **state)
 static void
 what_is_not_joint_says_nothing_of_old_voters(void **state)
 {
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 	struct configuration c;
 	struct addresses a;
 
@@ -320,7 +320,7 @@ what_is_known_of_members_is_the_same_text_again(void **state)
 		"\"incarnations\":{\"1\":\"0123456789abcdef\","
 		"\"4\":\"fedcba9876543210\"},\"joining\":[3,4],"
 		"\"knows\":{\"2\":4,\"4\":1}}";
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 	struct configuration c;
 	struct addresses a;
 	struct rk_error err;
@@ -387,7 +387,7 @@ what_is_kept_is_the_same_text_again(void **state)
 	static const char text[] =
 		ONE_MEMBER ",\"version\":3,\"kept\":{\"index\":900,"
 			   "\"offset\":65536,\"crc32c\":4294967295}}";
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 	struct configuration c;
 	struct addresses a;
 	struct rk_error err;
@@ -403,7 +403,7 @@ what_is_kept_is_the_same_text_again(void **state)
 	assert_memory_equal(out.data, text, out.len);
 	out.len = 0;
 	a.version = 0;
-	a.kept = (struct beginning){.index = 0};
+	a.kept = (struct beginning){};
 	members_encode(&out, &c, &a);
 	assert_int_equal(out.len, strlen(ONE_MEMBER "}"));
 	assert_memory_equal(out.data, ONE_MEMBER "}", out.len);
@@ -439,7 +439,7 @@ what_is_kept_has_all_its_parts(void **state)
 static void
 a_new_address_keeps_the_incarnation(void **state)
 {
-	struct addresses a = {.count = 0};
+	struct addresses a = {};
 
 	(void)state;
 	assert_true(addresses_set(&a, 1, "http://h:1"));

@@ -238,7 +238,7 @@ heartbeat_has_lists_of_members(void **state)
 static void
 append_travels_with_its_lines(void **state)
 {
-	struct bytes lines = {.data = NULL};
+	struct bytes lines = {};
 	struct message m = peers_append(&lines);
 	const struct message_append *append;
 	struct peer_message got;

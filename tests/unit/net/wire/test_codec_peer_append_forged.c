@@ -174,7 +174,7 @@ line_over_the_limit_is_refused(void **state)
 	static const char head[] =
 		"{\"index\":8,\"term\":7,\"type\":\"data\"," TIME
 		",\"data\":\"";
-	struct bytes line = {.data = NULL};
+	struct bytes line = {};
 	struct rk_error err;
 
 	(void)state;

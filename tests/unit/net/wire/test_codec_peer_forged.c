@@ -64,7 +64,7 @@ every_field_is_needed_and_checked(void **state)
 			if (strcmp(name, "knows") != 0 &&
 			    strcmp(name, "saved") != 0 &&
 			    peers_decode_with(&body, (enum message_type)type,
-					      name, NULL) != RK_USAGE)
+					      name, nullptr) != RK_USAGE)
 				fail_msg("%s: %s is not needed",
 					 json_string_value(json_object_get(
 						 header, "type")),

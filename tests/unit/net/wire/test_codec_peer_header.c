@@ -40,7 +40,7 @@ check_field(struct header *h, const json_t *json, const char *name)
 	enum rk_code rc;
 
 	assert_int_equal(header_has(h, name),
-			 json_object_get(json, name) != NULL);
+			 json_object_get(json, name) != nullptr);
 	rc = json_get_u64(json, name, LIMIT_NUMBER, &want_n, &b);
 	compare(header_u64(h, name, LIMIT_NUMBER, &n, &a), rc, &a, &b);
 	assert_int_equal(n, want_n);
@@ -116,7 +116,7 @@ fields_are_those_that_a_parser_finds(void **state)
 static void
 header_of_many_fields_is_read(void **state)
 {
-	struct bytes text = {.data = NULL};
+	struct bytes text = {};
 	int i;
 
 	(void)state;

@@ -26,7 +26,7 @@ make(size_t count, struct bytes *text, struct bytes *frame)
 static enum rk_code
 expand(struct slice frame, size_t most, const struct bytes *text)
 {
-	struct bytes out = {0};
+	struct bytes out = {};
 	struct rk_error err;
 	const enum rk_code rc = compress_expand(frame, most, &out, &err);
 
@@ -40,7 +40,7 @@ expand(struct slice frame, size_t most, const struct bytes *text)
 static void
 body_expands_to_itself_only_within_the_limit(void **state)
 {
-	struct bytes text = {0}, frame = {0};
+	struct bytes text = {}, frame = {};
 
 	(void)state;
 	make(20000, &text, &frame);
@@ -55,7 +55,7 @@ body_expands_to_itself_only_within_the_limit(void **state)
 static void
 damaged_frame_never_gives_other_bytes(void **state)
 {
-	struct bytes text = {0}, frame = {0};
+	struct bytes text = {}, frame = {};
 	size_t i;
 
 	(void)state;
@@ -79,7 +79,7 @@ damaged_frame_never_gives_other_bytes(void **state)
 static void
 random_bytes_are_not_compressed(void **state)
 {
-	struct bytes text = {0}, frame = {0};
+	struct bytes text = {}, frame = {};
 	struct prng prng;
 
 	(void)state;

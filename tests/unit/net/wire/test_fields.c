@@ -42,7 +42,7 @@ json_lines_have_several_names(void **state)
 		assert_true(field_is_json_lines(are[i]));
 	for (i = 0; i < LEN(are_not); i++)
 		assert_false(field_is_json_lines(are_not[i]));
-	assert_false(field_is_json_lines(NULL));
+	assert_false(field_is_json_lines(nullptr));
 }
 
 static void
@@ -54,7 +54,7 @@ accept_chooses_what_the_client_likes_best(void **state)
 		const char *accept;
 		size_t type;
 	} cases[] = {
-		{NULL, 0},
+		{nullptr, 0},
 		{"", 0},
 		{"*/*", 0},
 		{"text/html", 0},
@@ -96,7 +96,7 @@ tag_is_found_in_a_list(void **state)
 	assert_true(field_has_tag("W/\"7-1\"", tag, FIELD_WEAK));
 	assert_true(field_has_tag("\"6-1\", W/\"7-1\"", tag, FIELD_WEAK));
 	assert_true(field_has_tag("*", tag, FIELD_WEAK));
-	assert_false(field_has_tag(NULL, tag, FIELD_WEAK));
+	assert_false(field_has_tag(nullptr, tag, FIELD_WEAK));
 	assert_false(field_has_tag("", tag, FIELD_WEAK));
 	assert_false(field_has_tag("7-1", tag, FIELD_WEAK));
 	assert_false(field_has_tag("\"7-11\", \"17-1\"", tag, FIELD_WEAK));

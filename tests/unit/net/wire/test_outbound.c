@@ -37,10 +37,10 @@ on_done(void *user, struct outbound_call *call,
 	r->outcome = reply->outcome;
 	r->status = reply->status;
 	bytes_append(&r->body, reply->body.data, reply->body.len);
-	if (reply->why != NULL)
+	if (reply->why != nullptr)
 		snprintf(r->why, sizeof r->why, "%s", reply->why);
 	header = outbound_reply_header(call, "raft-index");
-	if (header != NULL)
+	if (header != nullptr)
 		snprintf(r->header, sizeof r->header, "%s", header);
 }
 
@@ -56,7 +56,7 @@ on_data(void *user, struct outbound_call *call, struct slice piece)
 
 /* A server, somebody who asks it, and what became of that. */
 struct talk {
-	struct fake_server *server; /* NULL: none. */
+	struct fake_server *server; /* Null: none. */
 	char url[64];
 	bool is_peer;
 	struct outbound *out;
@@ -69,7 +69,7 @@ static void
 renew(struct talk *t)
 {
 	bytes_close(&t->r.body);
-	t->r = (struct result){.done = 0};
+	t->r = (struct result){};
 	t->q = (struct outbound_request){.method = "GET",
 					 .url = t->url,
 					 .path = "/x",
@@ -83,7 +83,7 @@ renew(struct talk *t)
 static char of_a_client[] = "direct";
 
 /* Most tests are run for calls to members and for the direct calls of a client,
- * too: `*state` is not NULL then. Nobody listens if `handle` is NULL. */
+ * too: `*state` is not null then. Nobody listens if `handle` is null. */
 static void
 begin(struct talk *t, void **state,
       enum fake_action (*handle)(void *user, const struct fake_request *r,
@@ -92,13 +92,13 @@ begin(struct talk *t, void **state,
 	const bool is_direct = *state == of_a_client;
 	struct rk_error err;
 
-	*t = (struct talk){.is_peer = *state != NULL && !is_direct};
+	*t = (struct talk){.is_peer = *state != nullptr && !is_direct};
 	assert_int_equal(is_direct ? outbound_open_client(&t->out, &err)
 				   : outbound_open(&t->out, &err),
 			 RK_OK);
 	fake_dead_url(t->url);
-	if (handle != NULL) {
-		t->server = fake_server_start(handle, NULL);
+	if (handle != nullptr) {
+		t->server = fake_server_start(handle, nullptr);
 		snprintf(t->url, sizeof t->url, "%s",
 			 fake_server_url(t->server));
 	}
@@ -125,7 +125,7 @@ end(struct talk *t)
 {
 	bytes_close(&t->r.body);
 	outbound_close(t->out);
-	if (t->server != NULL)
+	if (t->server != nullptr)
 		fake_server_stop(t->server);
 }
 
@@ -225,7 +225,7 @@ static void
 reply_comes_with_status_headers_and_body(void **state)
 {
 	struct talk t;
-	const char *headers[] = {"Raft-Cluster: 5c1e", NULL};
+	const char *headers[] = {"Raft-Cluster: 5c1e", nullptr};
 
 	begin(&t, state, echo);
 	t.q.headers = headers;
@@ -246,8 +246,8 @@ reply_comes_with_status_headers_and_body(void **state)
 static void
 post_body_arrives(struct talk *t, size_t head_len, size_t rest_len)
 {
-	struct bytes head = {.data = NULL};
-	struct bytes rest = {.data = NULL};
+	struct bytes head = {};
+	struct bytes rest = {};
 	struct payload *payload;
 	size_t len = head_len + rest_len;
 
@@ -318,7 +318,7 @@ unreachable_when_nobody_listens(void **state)
 	struct talk t;
 	size_t i;
 
-	begin(&t, state, NULL);
+	begin(&t, state, nullptr);
 	ask(&t);
 	assert_int_equal(t.r.outcome, OUTBOUND_UNREACHABLE);
 	assert_string_equal(t.r.why, "connection refused");
@@ -479,7 +479,7 @@ cut_when_a_second_attempt_finds_nobody(void **state)
 	ask(&t);
 	assert_int_equal(t.r.outcome, OUTBOUND_OK);
 	fake_server_stop(t.server);
-	t.server = NULL;
+	t.server = nullptr;
 	renew(&t);
 	ask(&t);
 	assert_int_equal(t.r.outcome, OUTBOUND_CUT);
@@ -525,7 +525,7 @@ refuse_early(int listen_fd)
 {
 	static const char refusal[] = "HTTP/1.1 403 X\r\nConnection: close\r\n"
 				      "Content-Length: 2\r\n\r\nno";
-	int fd = accept(listen_fd, NULL, NULL);
+	int fd = accept(listen_fd, nullptr, nullptr);
 	char piece[1000];
 
 	assert_true(fd >= 0);
@@ -541,12 +541,12 @@ refusal_is_heard_before_all_is_sent(void **state)
 	struct sockaddr_in a = {.sin_family = AF_INET,
 				.sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
 	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	struct bytes large = {.data = NULL};
+	struct bytes large = {};
 	socklen_t len = sizeof a;
 	struct talk t;
 	int i;
 
-	begin(&t, state, NULL);
+	begin(&t, state, nullptr);
 	assert_int_equal(bind(fd, (struct sockaddr *)&a, len), 0);
 	assert_int_equal(getsockname(fd, (struct sockaddr *)&a, &len), 0);
 	assert_int_equal(listen(fd, 1), 0);
@@ -707,13 +707,13 @@ static const struct {
 	 200, ""},
 	{"HTTP/1.1 204 No Content\r\nRaft-Index: 7\r\n\r\n", 204, ""},
 	{HEAD "Content-Length: 2\r\n\r\nabcd", 200, "ab"},
-	{HEAD "Content-Length: 5\r\n\r\nabcd", 0, NULL},
-	{HEAD "Content-Length: -1\r\n\r\n", 0, NULL},
-	{CHUNKED "2\r\nab\r\n", 0, NULL},
-	{CHUNKED "x\r\nab\r\n0\r\n\r\n", 0, NULL},
-	{CHUNKED "10000000000000002\r\nab\r\n0\r\n\r\n", 0, NULL},
-	{"SSH-2.0-OpenSSH\r\n", 0, NULL},
-	{"\x15\x03\x03", 0, NULL},
+	{HEAD "Content-Length: 5\r\n\r\nabcd", 0, nullptr},
+	{HEAD "Content-Length: -1\r\n\r\n", 0, nullptr},
+	{CHUNKED "2\r\nab\r\n", 0, nullptr},
+	{CHUNKED "x\r\nab\r\n0\r\n\r\n", 0, nullptr},
+	{CHUNKED "10000000000000002\r\nab\r\n0\r\n\r\n", 0, nullptr},
+	{"SSH-2.0-OpenSSH\r\n", 0, nullptr},
+	{"\x15\x03\x03", 0, nullptr},
 };
 
 static enum fake_action
@@ -757,7 +757,7 @@ closed_connection_leaves_no_doubt(void **state)
 	begin(&t, state, echo);
 	ask(&t);
 	fake_server_stop(t.server);
-	t.server = NULL;
+	t.server = nullptr;
 	poll(&(struct pollfd){.fd = outbound_fd(t.out), .events = POLLIN}, 1,
 	     -1);
 	renew(&t);
@@ -770,16 +770,14 @@ closed_connection_leaves_no_doubt(void **state)
 }
 
 #define DIRECT(test)                                                           \
-	{                                                                      \
-		.name = #test "_directly", .test_func = test,                  \
-		.initial_state = of_a_client                                   \
-	}
+	{.name = #test "_directly",                                            \
+	 .test_func = test,                                                    \
+	 .initial_state = of_a_client}
 
 #define TO_MEMBER(test)                                                        \
-	{                                                                      \
-		.name = #test "_to_a_member", .test_func = test,               \
-		.initial_state = (void *)"yes"                                 \
-	}
+	{.name = #test "_to_a_member",                                         \
+	 .test_func = test,                                                    \
+	 .initial_state = (void *)"yes"}
 
 int
 main(void)

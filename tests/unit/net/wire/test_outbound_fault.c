@@ -102,7 +102,7 @@ call(struct outbound *out, const char *url, bool is_peer, unsigned from,
 
 	has_run = false;
 	for (i = 0; i < count; i++) {
-		results[i] = (struct result){.ended = 0};
+		results[i] = (struct result){};
 		snprintf(path, sizeof path, "/%u", from + i);
 		outbound_start(out, &(struct outbound_request){
 					    .method = "POST",
@@ -124,11 +124,11 @@ call(struct outbound *out, const char *url, bool is_peer, unsigned from,
 	assert_true(clock_now_ms() - began_ms < DEADLINE_MS / 2);
 }
 
-/* `*state` is not NULL if the calls are to a member. */
+/* `*state` is not null if the calls are to a member. */
 static void
 failure_costs_one_call_and_tells_its_outcome(void **state)
 {
-	bool is_peer = *state != NULL;
+	bool is_peer = *state != nullptr;
 	struct result results[CALLS];
 	struct fake_server *s;
 	struct outbound *out;

@@ -122,7 +122,7 @@ await_request(void)
 	for (;;) {
 		assert_true(clock_now_ms() < until_ms);
 		outbound_wait(t.out, 1);
-		fd = accept(t.listener, NULL, NULL);
+		fd = accept(t.listener, nullptr, nullptr);
 		assert_true(t.count < LEN(t.fds));
 		if (fd >= 0)
 			t.fds[t.count++] = fd;
@@ -160,7 +160,7 @@ burst(void)
 	size_t i;
 
 	for (i = 0; i < BURST; i++) {
-		start(i, LONG_MS, NULL);
+		start(i, LONG_MS, nullptr);
 		await_request();
 	}
 	assert_int_equal(t.count, BURST);
@@ -182,7 +182,7 @@ forget_all(void)
 static void
 expect_success(void)
 {
-	start(0, LONG_MS, NULL);
+	start(0, LONG_MS, nullptr);
 	reply(await_request());
 	assert_int_equal(await_end(0), OUTBOUND_OK);
 }
@@ -190,10 +190,10 @@ expect_success(void)
 static void
 forgotten_links_cost_one_timeout(void **state)
 {
-	begin(*state != NULL ? KIND_PEER : KIND_DIRECT);
+	begin(*state != nullptr ? KIND_PEER : KIND_DIRECT);
 	burst();
 	forget_all();
-	start(0, SHORT_MS, NULL);
+	start(0, SHORT_MS, nullptr);
 	assert_int_equal(await_end(0), OUTBOUND_TIMEOUT);
 	expect_success();
 }
@@ -202,9 +202,9 @@ forgotten_links_cost_one_timeout(void **state)
 static void
 busy_server_keeps_its_idle_links(void **state)
 {
-	begin(*state != NULL ? KIND_PEER : KIND_DIRECT);
+	begin(*state != nullptr ? KIND_PEER : KIND_DIRECT);
 	burst();
-	start(0, SHORT_MS, NULL);
+	start(0, SHORT_MS, nullptr);
 	await_request();
 	assert_int_equal(await_end(0), OUTBOUND_TIMEOUT);
 	expect_success();
@@ -218,7 +218,7 @@ transfer_takes_no_connection_that_was_idle_for_long(void **state)
 	begin(KIND_TRANSFER);
 	burst();
 	forget_all();
-	poll(NULL, 0, OLD_MS);
+	poll(nullptr, 0, OLD_MS);
 	expect_success();
 }
 
@@ -232,8 +232,8 @@ link_that_never_had_a_call_stays_open_beside_a_transfer(void **state)
 
 	(void)state;
 	begin(KIND_PEER);
-	outbound_cancel(start(0, LONG_MS, NULL));
-	while ((fd = accept(t.listener, NULL, NULL)) < 0)
+	outbound_cancel(start(0, LONG_MS, nullptr));
+	while ((fd = accept(t.listener, nullptr, nullptr)) < 0)
 		outbound_wait(t.out, 1);
 	t.fds[t.count++] = fd;
 	/* Let libcurl finish connecting, so that the age counts from now. */
@@ -247,7 +247,7 @@ link_that_never_had_a_call_stays_open_beside_a_transfer(void **state)
 	assert_int_equal(poll(&(struct pollfd){fd, POLLIN, 0}, 1, 0), 0);
 
 	t.kind = KIND_PEER;
-	start(0, LONG_MS, NULL);
+	start(0, LONG_MS, nullptr);
 	assert_int_equal(await_request(), fd);
 }
 
@@ -285,7 +285,7 @@ transfer_with_pings_sends_no_early_keepalives(void **state)
 							 .user = &t.results[0],
 							 .done = on_done});
 	watched = await_request();
-	start(1, LONG_MS, NULL);
+	start(1, LONG_MS, nullptr);
 	other = await_request();
 	while (!has_keepalives(other) && !t.results[1].has_ended)
 		outbound_wait(t.out, 10);
@@ -298,17 +298,17 @@ static void
 transfer_ends_soon_only_if_its_host_acknowledges_nothing(void **state)
 {
 	const uint64_t began_ms = clock_now_ms();
-	struct bytes large = {.data = NULL};
+	struct bytes large = {};
 	struct payload *body;
 	int fds[2];
 
 	(void)state;
 	begin(KIND_TRANSFER);
-	start(0, LONG_MS, NULL);
+	start(0, LONG_MS, nullptr);
 	await_request();
-	start(2, LONG_MS, NULL);
+	start(2, LONG_MS, nullptr);
 	fds[0] = await_request();
-	start(3, LONG_MS, NULL);
+	start(3, LONG_MS, nullptr);
 	fds[1] = await_request();
 	memset(bytes_reserve(&large, LARGE_BYTES), 'x', LARGE_BYTES);
 	large.len = LARGE_BYTES;
@@ -323,7 +323,7 @@ transfer_ends_soon_only_if_its_host_acknowledges_nothing(void **state)
 		outbound_wait(t.out, 10);
 	forget(fds[0]);
 	forget(fds[1]);
-	start(3, LONG_MS, NULL);
+	start(3, LONG_MS, nullptr);
 	assert_int_equal(await_end(2), OUTBOUND_TIMEOUT);
 	/* After a long pause, it has got a new connection. */
 	if (poll(&(struct pollfd){t.listener, POLLIN, 0}, 1, 0) == 0)
@@ -336,10 +336,10 @@ transfer_ends_soon_only_if_its_host_acknowledges_nothing(void **state)
 #define TEST(test) cmocka_unit_test_teardown(test, teardown)
 
 #define TO_MEMBER(test)                                                        \
-	{                                                                      \
-		.name = #test "_to_a_member", .test_func = test,               \
-		.teardown_func = teardown, .initial_state = (void *)"yes"      \
-	}
+	{.name = #test "_to_a_member",                                         \
+	 .test_func = test,                                                    \
+	 .teardown_func = teardown,                                            \
+	 .initial_state = (void *)"yes"}
 
 int
 main(void)

@@ -54,17 +54,17 @@ look_up(const char *name, const char *service, const struct addrinfo *hints,
 	resolver *real = (resolver *)(uintptr_t)dlsym(RTLD_NEXT, "getaddrinfo");
 	int rc, ms;
 
-	if (name == NULL)
-		return real(NULL, service, hints, result);
+	if (name == nullptr)
+		return real(nullptr, service, hints, result);
 	if (strcmp(name, "silent.test") == 0 || names.is_dead) {
 		for (ms = 0; ms < SILENT_MS && !names.is_over; ms += 10)
-			poll(NULL, 0, 10);
+			poll(nullptr, 0, 10);
 		return EAI_AGAIN;
 	}
 	if (strcmp(name, "new.test") == 0 && !names.is_known)
 		return EAI_NONAME;
 	while (strcmp(name, "slow.test") == 0 && names.is_held)
-		poll(NULL, 0, 10);
+		poll(nullptr, 0, 10);
 	if (strcmp(name, "moving.test") == 0 && !names.is_moved)
 		return real("127.0.0.2", service, hints, result);
 	if (strcmp(name, "several.test") != 0)
@@ -89,10 +89,10 @@ run_counted(void *arg)
 {
 	lookup_thread(arg);
 	names.under_way--;
-	return NULL;
+	return nullptr;
 }
 
-__typeof__(thread_start) __real_thread_start, __wrap_thread_start;
+typeof(thread_start) __real_thread_start, __wrap_thread_start;
 
 /* Count a lookup before its thread runs, which may be late. */
 enum rk_code
@@ -109,7 +109,7 @@ static void
 await_lookups(void)
 {
 	while (names.under_way > 0)
-		poll(NULL, 0, 1);
+		poll(nullptr, 0, 1);
 }
 
 /* Of all calls of a test. */
@@ -197,7 +197,7 @@ answer(void *user, const struct fake_request *r, struct bytes *out)
 	return FAKE_REPLY;
 }
 
-/* `*state` is not NULL if the calls are to a member. */
+/* `*state` is not null if the calls are to a member. */
 static void
 silent_name_server_holds_nobody_up(void **state)
 {
@@ -205,13 +205,13 @@ silent_name_server_holds_nobody_up(void **state)
 	struct results r = {.deadline_ms = DEADLINE_MS};
 	uint64_t began_ms = clock_now_ms();
 
-	begin(out, "http://silent.test:1", *state != NULL, &r);
+	begin(out, "http://silent.test:1", *state != nullptr, &r);
 	assert_true(clock_now_ms() - began_ms < SILENT_MS / 2);
 	while (r.ended < 1)
 		outbound_wait(out, 1000);
 	assert_int_equal(r.last, OUTBOUND_UNREACHABLE);
 	assert_string_equal(r.why, "timed out while resolving the host's name");
-	begin(out, "http://silent.test:1", *state != NULL, &r);
+	begin(out, "http://silent.test:1", *state != nullptr, &r);
 	outbound_wait(out, 0);
 	close_outbound(out);
 	assert_int_equal(r.ended, 2);
@@ -229,7 +229,7 @@ begin_many(struct outbound *out, const char *url, uint64_t for_ms,
 		begin(out, url, true, r);
 		begin(out, url, true, r);
 		outbound_wait(out, STEP_MS);
-		poll(NULL, 0, STEP_MS);
+		poll(nullptr, 0, STEP_MS);
 	}
 	while (r->ended < r->begun)
 		outbound_wait(out, 1000);
@@ -247,7 +247,7 @@ call_until_answered(struct outbound *out, const char *url, bool is_peer,
 		begin(out, url, is_peer, r);
 		while (r->ended < r->begun)
 			outbound_wait(out, 1000);
-		poll(NULL, 0, STEP_MS);
+		poll(nullptr, 0, STEP_MS);
 	}
 	assert_int_equal(r->last, OUTBOUND_OK);
 }
@@ -271,7 +271,7 @@ name_is_looked_up_once_for_all_who_ask_meanwhile(void **state)
 static void
 name_found_after_the_deadline_serves_the_next(void **state)
 {
-	struct fake_server *s = fake_server_start(answer, NULL);
+	struct fake_server *s = fake_server_start(answer, nullptr);
 	struct outbound *out = open_outbound();
 	struct results r = {.deadline_ms = DEADLINE_MS};
 	char url[64];
@@ -293,7 +293,7 @@ name_found_after_the_deadline_serves_the_next(void **state)
 static void
 calls_that_waited_for_a_name_do_not_wait_for_one_another(void **state)
 {
-	struct fake_server *s = fake_server_start(answer, NULL);
+	struct fake_server *s = fake_server_start(answer, nullptr);
 	struct outbound *out = open_outbound();
 	struct results r = {.deadline_ms = 60000};
 	char url[64];
@@ -314,13 +314,13 @@ calls_that_waited_for_a_name_do_not_wait_for_one_another(void **state)
 static void
 next_address_is_tried_when_nobody_listens_at_the_first(void **state)
 {
-	struct fake_server *s = fake_server_start(answer, NULL);
+	struct fake_server *s = fake_server_start(answer, nullptr);
 	struct outbound *out = open_outbound();
 	struct results r = {.deadline_ms = 60000};
 	char url[64];
 
 	name_url(s, "several.test", url);
-	begin(out, url, *state != NULL, &r);
+	begin(out, url, *state != nullptr, &r);
 	while (r.ended < 1)
 		outbound_wait(out, 1000);
 	assert_int_equal(r.last, OUTBOUND_OK);
@@ -365,17 +365,17 @@ silence_end(struct silence *s)
 static void
 next_address_is_tried_when_the_first_is_silent(void **state)
 {
-	struct fake_server *s = fake_server_start(answer, NULL);
+	struct fake_server *s = fake_server_start(answer, nullptr);
 	struct outbound *out = open_outbound();
-	struct results r = {.deadline_ms = *state != NULL ? 500 : 2000};
-	unsigned most = *state != NULL ? 10 : 1;
+	struct results r = {.deadline_ms = *state != nullptr ? 500 : 2000};
+	unsigned most = *state != nullptr ? 10 : 1;
 	struct silence silence;
 	char url[64];
 
 	silence_begin(&silence, fake_server_url(s));
 	name_url(s, "several.test", url);
 	while (r.answered == 0 && r.begun < most) {
-		begin(out, url, *state != NULL, &r);
+		begin(out, url, *state != nullptr, &r);
 		while (r.ended < r.begun)
 			outbound_wait(out, 1000);
 	}
@@ -389,7 +389,7 @@ next_address_is_tried_when_the_first_is_silent(void **state)
 static void
 host_that_has_moved_is_found(void **state)
 {
-	struct fake_server *s = fake_server_start(answer, NULL);
+	struct fake_server *s = fake_server_start(answer, nullptr);
 	struct results r = {.deadline_ms = 4UL * DEADLINE_MS};
 	struct silence silence;
 	struct outbound *out;
@@ -401,12 +401,12 @@ host_that_has_moved_is_found(void **state)
 		out = open_outbound();
 		if (i == 1)
 			silence_begin(&silence, fake_server_url(s));
-		begin(out, url, *state != NULL, &r);
+		begin(out, url, *state != nullptr, &r);
 		while (r.ended < r.begun)
 			outbound_wait(out, 1000);
 		assert_int_equal(r.last, OUTBOUND_UNREACHABLE);
 		names.is_moved = true;
-		call_until_answered(out, url, *state != NULL, &r);
+		call_until_answered(out, url, *state != nullptr, &r);
 		close_outbound(out);
 	}
 	silence_end(&silence);
@@ -417,7 +417,7 @@ host_that_has_moved_is_found(void **state)
 static void
 name_that_was_not_found_is_looked_up_again(void **state)
 {
-	struct fake_server *s = fake_server_start(answer, NULL);
+	struct fake_server *s = fake_server_start(answer, nullptr);
 	struct outbound *out = open_outbound();
 	struct results r = {.deadline_ms = 60000};
 	char url[64];
@@ -425,14 +425,14 @@ name_that_was_not_found_is_looked_up_again(void **state)
 
 	name_url(s, "new.test", url);
 	for (i = 0; i < 3; i++) {
-		begin(out, url, *state != NULL, &r);
+		begin(out, url, *state != nullptr, &r);
 		while (r.ended < r.begun)
 			outbound_wait(out, 1000);
 		assert_int_equal(r.last, OUTBOUND_UNREACHABLE);
 		assert_string_equal(r.why, "cannot resolve the host's name");
 	}
 	names.is_known = true;
-	begin(out, url, *state != NULL, &r);
+	begin(out, url, *state != nullptr, &r);
 	while (r.ended < r.begun)
 		outbound_wait(out, 1000);
 	assert_int_equal(r.last, OUTBOUND_OK);
@@ -472,7 +472,7 @@ refuse(void *user, const struct fake_request *r, struct bytes *out)
 static void
 known_address_is_used_while_the_name_server_is_dead(void **state)
 {
-	struct fake_server *s = fake_server_start(refuse, NULL);
+	struct fake_server *s = fake_server_start(refuse, nullptr);
 	struct outbound *out = open_outbound();
 	struct results r = {.deadline_ms = 500};
 	char url[64];
@@ -502,7 +502,7 @@ call_once(struct outbound *out, const char *url, struct results *r)
 static void
 name_that_was_resolved_ahead_serves_the_whole_process(void **state)
 {
-	struct fake_server *s = fake_server_start(answer, NULL);
+	struct fake_server *s = fake_server_start(answer, nullptr);
 	struct outbound *out = open_outbound(), *other;
 	struct results r = {.deadline_ms = 60000};
 	struct rk_error err;
@@ -528,7 +528,7 @@ name_that_was_resolved_ahead_serves_the_whole_process(void **state)
 static void
 failed_lookup_leaves_the_last_address(void **state)
 {
-	struct fake_server *s = fake_server_start(answer, NULL);
+	struct fake_server *s = fake_server_start(answer, nullptr);
 	struct outbound *out = open_outbound();
 	struct results r = {.deadline_ms = 60000};
 	char url[64];
@@ -539,7 +539,7 @@ failed_lookup_leaves_the_last_address(void **state)
 	outbound_resolve(out, url, true);
 	await_lookups();
 	names.is_known = false;
-	for (; names.asked < 2; poll(NULL, 0, STEP_MS))
+	for (; names.asked < 2; poll(nullptr, 0, STEP_MS))
 		outbound_resolve(out, url, true);
 	await_lookups();
 	call_once(out, url, &r);
@@ -552,19 +552,19 @@ failed_lookup_leaves_the_last_address(void **state)
 static void
 connection_to_an_abandoned_address_is_not_used(void **state)
 {
-	struct fake_server *s = fake_server_start(answer, NULL);
+	struct fake_server *s = fake_server_start(answer, nullptr);
 	struct outbound *out = open_outbound();
 	struct results r = {.deadline_ms = 60000};
 	char url[64];
 
 	name_url(s, "moving.test", url);
 	names.is_moved = true;
-	call_until_answered(out, url, *state != NULL, &r);
+	call_until_answered(out, url, *state != nullptr, &r);
 	names.is_moved = false;
-	for (; names.asked < 2; poll(NULL, 0, STEP_MS))
+	for (; names.asked < 2; poll(nullptr, 0, STEP_MS))
 		outbound_resolve(out, url, true);
 	await_lookups();
-	begin(out, url, *state != NULL, &r);
+	begin(out, url, *state != nullptr, &r);
 	while (r.ended < r.begun)
 		outbound_wait(out, 1000);
 	assert_string_equal(r.why, "connection refused");
@@ -577,7 +577,7 @@ connection_to_an_abandoned_address_is_not_used(void **state)
 static void
 child_keeps_addresses_and_looks_up_by_itself(void **state)
 {
-	struct fake_server *s = fake_server_start(answer, NULL);
+	struct fake_server *s = fake_server_start(answer, nullptr);
 	struct outbound *out = open_outbound();
 	struct results r = {.deadline_ms = 60000};
 	char known[64], other[64];
@@ -586,7 +586,7 @@ child_keeps_addresses_and_looks_up_by_itself(void **state)
 	pid_t pid;
 
 	(void)state;
-	if (dlsym(RTLD_DEFAULT, "__tsan_init") != NULL)
+	if (dlsym(RTLD_DEFAULT, "__tsan_init") != nullptr)
 		goto end; /* It allows no threads in such a child. */
 	name_url(s, "known.test", known);
 	name_url(s, "other.test", other);
@@ -634,7 +634,7 @@ refusal_at_one_address_does_not_end_the_wait_for_another(void **state)
 static void
 dead_name_server_is_not_waited_for(void **state)
 {
-	struct fake_server *s = fake_server_start(refuse, NULL);
+	struct fake_server *s = fake_server_start(refuse, nullptr);
 	struct outbound *out = open_outbound();
 	struct results r = {.deadline_ms = 60000};
 	char url[64], local[64];
@@ -651,7 +651,7 @@ dead_name_server_is_not_waited_for(void **state)
 	fake_server_stop(s);
 	while (names.asked == 2) {
 		call_once(out, url, &r);
-		poll(NULL, 0, STEP_MS);
+		poll(nullptr, 0, STEP_MS);
 	}
 	call_once(out, url, &r);
 	assert_string_equal(r.why, "connection refused");
@@ -668,16 +668,14 @@ begin_direct(void **state)
 
 /* These must come last, as the flag stays set. */
 #define DIRECT(test)                                                           \
-	{                                                                      \
-		.name = #test "_directly", .test_func = test,                  \
-		.setup_func = begin_direct                                     \
-	}
+	{.name = #test "_directly",                                            \
+	 .test_func = test,                                                    \
+	 .setup_func = begin_direct}
 
 #define TO_MEMBER(test)                                                        \
-	{                                                                      \
-		.name = #test "_to_a_member", .test_func = test,               \
-		.initial_state = (void *)"yes"                                 \
-	}
+	{.name = #test "_to_a_member",                                         \
+	 .test_func = test,                                                    \
+	 .initial_state = (void *)"yes"}
 
 int
 main(void)

@@ -117,7 +117,7 @@ expect_requests(const char *names)
 static void
 expect_connection(const char *names)
 {
-	while ((t.fd = accept(t.listener, NULL, NULL)) < 0)
+	while ((t.fd = accept(t.listener, nullptr, nullptr)) < 0)
 		outbound_wait(t.out, 10);
 	expect_requests(names);
 }

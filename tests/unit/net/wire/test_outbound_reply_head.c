@@ -15,7 +15,7 @@ read_head(struct slice text, struct form *form)
 {
 	enum peer_head found;
 
-	*form = (struct form){.head_bytes = 0};
+	*form = (struct form){};
 	found = peer_read_head(text, &form->reply, &form->head_bytes);
 	http_reply_close(&form->reply);
 	return found;
@@ -90,7 +90,7 @@ what_members_do_not_say_is_bad(void **state)
 		"HTTP/1.1 200 OK\r\nContent-Length: 1\r\n"
 		"Transfer-Encoding: chunked\r\n\r\n",
 	};
-	struct bytes endless = {.data = NULL};
+	struct bytes endless = {};
 	struct form form;
 	size_t i;
 

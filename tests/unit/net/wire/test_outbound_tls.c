@@ -44,7 +44,7 @@ with_built_in(CURL *easy, CURLoption option, ...)
 	va_end(args);
 	if (option == refused)
 		return refusal;
-	if (option == CURLOPT_CAPATH && value == NULL && built_in[0] != '\0')
+	if (option == CURLOPT_CAPATH && value == nullptr && built_in[0] != '\0')
 		return real(easy, CURLOPT_CAINFO, built_in);
 	return real(easy, option, value);
 }
@@ -74,7 +74,7 @@ __wrap_lazy_find(enum lazy_library library, const char *name)
 static enum rk_code
 open_with(unsigned version, const char *tls)
 {
-	struct outbound *out = NULL;
+	struct outbound *out = nullptr;
 	struct rk_error err;
 	enum rk_code rc;
 
@@ -109,7 +109,7 @@ append_file(struct bytes *to, struct tls_files files)
 static void
 authority_that_only_the_host_trusts_does_not_count(void **state)
 {
-	struct bytes both = {.data = NULL};
+	struct bytes both = {};
 	struct talk t;
 	int is_peer;
 	FILE *f;
@@ -130,7 +130,7 @@ authority_that_only_the_host_trusts_does_not_count(void **state)
 	talk_serve(&t, certs_trust(&t.certs, "other"));
 	for (is_peer = 0; is_peer < 2; is_peer++) {
 		assert_int_equal(talk_ask_with(&t, "/open",
-					       (struct slice){NULL, 0},
+					       (struct slice){nullptr, 0},
 					       is_peer),
 				 0);
 		assert_string_equal(t.why,
@@ -153,7 +153,7 @@ refused_option_fails_the_call_unless_it_turns_off_what_is_missing(void **state)
 		refusal = CURLE_NOT_BUILT_IN;
 		talk_be(&t, "alice");
 		assert_int_equal(talk_ask_with(&t, "/read",
-					       (struct slice){NULL, 0},
+					       (struct slice){nullptr, 0},
 					       is_peer),
 				 0);
 		assert_int_equal(t.reply.outcome, OUTBOUND_UNREACHABLE);
@@ -161,7 +161,7 @@ refused_option_fails_the_call_unless_it_turns_off_what_is_missing(void **state)
 		refused = (CURLoption)321; /* CURLOPT_CA_CACHE_TIMEOUT */
 		refusal = is_peer ? CURLE_NOT_BUILT_IN : CURLE_UNKNOWN_OPTION;
 		assert_int_equal(talk_ask_with(&t, "/read",
-					       (struct slice){NULL, 0},
+					       (struct slice){nullptr, 0},
 					       is_peer),
 				 200);
 	}
@@ -187,8 +187,9 @@ client_sends_and_receives_megabytes_on_one_connection(void **state)
 	talk_begin(&t, CLEAR_TEXT_NONE);
 	t.http.body_limit = len;
 	files = certs_files(&t.certs, "alice");
-	assert_int_equal(trust_read_client(&files, NULL, NULL, &trust, &err),
-			 RK_OK);
+	assert_int_equal(
+		trust_read_client(&files, nullptr, nullptr, &trust, &err),
+		RK_OK);
 	assert_int_equal(outbound_open_client(&t.out, &err), RK_OK);
 	outbound_use_trust(t.out, trust);
 	for (i = 0; i < 2; i++) {
@@ -216,7 +217,7 @@ request_that_was_sent_stays_so_if_the_next_server_is_not_trusted(void **state)
 	talk_begin(&t, CLEAR_TEXT_NONE);
 	talk_be(&t, "alice");
 	assert_int_equal(talk_ask(&t, "/read"), 200);
-	talk_start(&t, "/read", (struct slice){NULL, 0}, false);
+	talk_start(&t, "/read", (struct slice){nullptr, 0}, false);
 	for (i = 0; i < 5; i++)
 		outbound_wait(t.out, 1);
 	/* This closes alice's connection. */
@@ -251,7 +252,7 @@ say_nothing(void *user, const struct fake_request *r, struct bytes *out)
 static void
 heartbeats_wait_for_the_handshake_of_the_first(void **state)
 {
-	struct fake_server *s = fake_server_start(say_nothing, NULL);
+	struct fake_server *s = fake_server_start(say_nothing, nullptr);
 	unsigned ended = 0, i;
 	const struct outbound_request q = {.method = "POST",
 					   .url = fake_server_url(s),
@@ -310,7 +311,7 @@ handshake_with_old_certificates_is_not_waited_for(void **state)
 		while (ended <= i)
 			outbound_wait(t.out, -1);
 		assert_int_equal(poll(&silent, 1, 10000), 1);
-		fds[i] = accept(silent.fd, NULL, NULL);
+		fds[i] = accept(silent.fd, nullptr, nullptr);
 		files = certs_files(&t.certs, "alice");
 		outbound_renew_tls(t.out, &files);
 	}

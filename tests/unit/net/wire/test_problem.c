@@ -11,7 +11,7 @@
 static void
 every_kind_comes_back_as_its_code(void **state)
 {
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 	char leader[LIMIT_URL_BYTES];
 	struct rk_error err;
 	int kind;
@@ -35,7 +35,7 @@ every_kind_comes_back_as_its_code(void **state)
 static void
 every_kind_is_described(void **state)
 {
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 	int kind, other;
 
 	(void)state;
@@ -46,8 +46,8 @@ every_kind_is_described(void **state)
 				     RK_OK);
 		for (other = 0; other < kind; other++) {
 			out.len = 0;
-			problem_encode(&out, (enum problem_kind)other, "", NULL,
-				       NULL);
+			problem_encode(&out, (enum problem_kind)other, "",
+				       nullptr, nullptr);
 			assert_false(
 				problem_is((struct slice){out.data, out.len},
 					   (enum problem_kind)kind));
@@ -64,10 +64,11 @@ object_has_the_members_that_matter(void **state)
 		"\"title\":\"Outcome unknown\",\"status\":504,"
 		"\"detail\":\"cut off\",\"outcome\":\"unknown\","
 		"\"retryable\":true}\n";
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 
 	(void)state;
-	problem_encode(&out, PROBLEM_OUTCOME_UNKNOWN, "cut off", NULL, NULL);
+	problem_encode(&out, PROBLEM_OUTCOME_UNKNOWN, "cut off", nullptr,
+		       nullptr);
 	bytes_append_char(&out, '\0');
 	assert_string_equal((const char *)out.data, wanted);
 	bytes_close(&out);
@@ -76,16 +77,17 @@ object_has_the_members_that_matter(void **state)
 static void
 only_an_unknown_outcome_is_said_to_be_unknown(void **state)
 {
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 	int kind;
 
 	(void)state;
 	for (kind = 0; kind <= PROBLEM_INTERNAL; kind++) {
 		out.len = 0;
-		problem_encode(&out, (enum problem_kind)kind, "", NULL, NULL);
+		problem_encode(&out, (enum problem_kind)kind, "", nullptr,
+			       nullptr);
 		bytes_append_char(&out, '\0');
 		assert_int_equal(strstr((const char *)out.data,
-					"\"outcome\":\"none\"") == NULL,
+					"\"outcome\":\"none\"") == nullptr,
 				 kind == PROBLEM_OUTCOME_UNKNOWN);
 	}
 	bytes_close(&out);
@@ -94,12 +96,13 @@ only_an_unknown_outcome_is_said_to_be_unknown(void **state)
 static void
 part_that_was_done_is_no_outcome_of_none(void **state)
 {
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 	char leader[LIMIT_URL_BYTES];
 	struct rk_error err;
 
 	(void)state;
-	problem_encode_partial(&out, PROBLEM_KEY_REUSED, "1 of 2", NULL, NULL);
+	problem_encode_partial(&out, PROBLEM_KEY_REUSED, "1 of 2", nullptr,
+			       nullptr);
 	problem_decode(422, (struct slice){out.data, out.len}, &err, leader);
 	assert_int_equal(err.code, RK_REJECTED);
 	bytes_append_char(&out, '\0');
@@ -111,13 +114,13 @@ part_that_was_done_is_no_outcome_of_none(void **state)
 static void
 detail_may_quote_anything(void **state)
 {
-	struct bytes out = {.data = NULL};
+	struct bytes out = {};
 	char leader[LIMIT_URL_BYTES];
 	struct rk_error err;
 
 	(void)state;
-	problem_encode(&out, PROBLEM_BAD_REQUEST, "\"a\nb\" \xff\xfe", NULL,
-		       NULL);
+	problem_encode(&out, PROBLEM_BAD_REQUEST, "\"a\nb\" \xff\xfe", nullptr,
+		       nullptr);
 	problem_decode(400, (struct slice){out.data, out.len}, &err, leader);
 	assert_string_equal(err.text, "\"a b\" ??");
 	assert_string_equal(err.hint, "");
@@ -174,7 +177,7 @@ what_is_no_problem_object_is_judged_by_its_status(void **state)
 static void
 leader_that_is_too_long_is_dropped(void **state)
 {
-	struct bytes body = {.data = NULL};
+	struct bytes body = {};
 	char leader[LIMIT_URL_BYTES];
 	struct rk_error err;
 	int i;
@@ -193,11 +196,12 @@ leader_that_is_too_long_is_dropped(void **state)
 static void
 kinds_of_one_type_differ_in_their_cause(void **state)
 {
-	struct bytes clone = {.data = NULL}, other = {.data = NULL};
+	struct bytes clone = {}, other = {};
 
 	(void)state;
-	problem_encode(&clone, PROBLEM_CLONE, "any words", NULL, NULL);
-	problem_encode(&other, PROBLEM_CONFLICT, "it is a clone", NULL, NULL);
+	problem_encode(&clone, PROBLEM_CLONE, "any words", nullptr, nullptr);
+	problem_encode(&other, PROBLEM_CONFLICT, "it is a clone", nullptr,
+		       nullptr);
 	assert_true(problem_is((struct slice){clone.data, clone.len},
 			       PROBLEM_CLONE));
 	assert_true(problem_is((struct slice){clone.data, clone.len},
@@ -212,12 +216,12 @@ static void
 refused_entry_round_trip(void **state)
 {
 	const struct problem_entry sent = {3, "no separator"};
-	struct bytes body = {.data = NULL};
+	struct bytes body = {};
 	struct problem_entry got;
 
 	(void)state;
 	problem_encode_entry(&body, PROBLEM_BAD_REQUEST, "line 9: other words",
-			     NULL, NULL, &sent);
+			     nullptr, nullptr, &sent);
 	problem_decode_entry((struct slice){body.data, body.len}, &got);
 	assert_int_equal(got.position, 3);
 	assert_string_equal(got.reason, "no separator");
