@@ -79,6 +79,7 @@ LONG_AGO=2020-01-02T03:04:05.000Z
 
 @test "raft-status --work: each kind of trouble exits 1" {
 	local record row
+	lift_guard
 	cluster_start 1
 	while IFS='|' read -r record row; do
 		put @once/sync "$record"

@@ -20,7 +20,7 @@ start_proxy() { # TEXT
 	raft-each --drain -g mailers --no-newline -- true
 	start_proxy /v1/work
 	run -0 raft-status -e "$proxy" -t 1s --groups
-	[[ $output == *"upper bound for 1 of 1 groups: the member is too busy or too old to count" ]]
+	[[ $output == *"upper bound for 1 of 1 groups: the member is too busy to count" ]]
 }
 
 @test "refused: a lock outlasts refused renewals while its lease lasts" {

@@ -80,6 +80,7 @@ put() { # KEY DATA
 }
 
 @test "work: malformed records give nulls, and long lists keep the trouble" {
+	lift_guard
 	cluster_start 1
 	put '@once/a%22%5C' $'\xff\xfe'
 	put @once/b $'done "\\\x01 status=-1 try=1e9 since=2026-01-01T03:00:00.000Z due=soon'
@@ -94,7 +95,7 @@ put() { # KEY DATA
 		'[["a\"\\","unknown",null,null,null,null],["b","done","\"\\\u0001",null,null,null]]'
 	work_is '.locks[0] | [(.host | length), .pid]' '[32,null]'
 	work_is '[.queues[] | [.key, .position, .left, .workers]]' \
-		'[["",null,null,[]],["@lock/*",1,1,[]],[null,1,null,[{"host":null,"pid":null,"failing":false}]]]'
+		'[["",null,null,[]],["@lock/*",'"$(raft-dump -k @lock/c --format=%i)"',1,[]],[null,1,null,[{"host":null,"pid":null,"failing":false}]]]'
 
 	put @once/z 'failed web1 status=1 try=1 since=2026-01-01T03:00:00.000Z'
 	seq 1000 | jq -c '{key: "@once/n\(.)", data: "done web1 since=2026-01-01T03:00:00.000Z"}' |

@@ -75,12 +75,21 @@ set_aside(struct draft *d, rk_index job)
 	draft_write(d, WRITE_FAILED, job);
 }
 
-/* A group does not store the --tries of its workers. So a job whose worker died
- * just after the last try gets another one. */
 static bool
-is_used_up(struct job_counts c)
+was_interrupted_too_often(struct job_counts c)
 {
 	return c.lost >= QUEUE_LOST_MOST || c.stopped >= QUEUE_STOPPED_MOST;
+}
+
+/* A group does not store the --tries of its workers. So a failure counts as the
+ * last one, unless its record promises another try with a wait. */
+static bool
+is_used_up(const struct queue_record *r)
+{
+	const bool has_failed = r->end == END_STATUS || r->end == END_SIGNAL;
+
+	return (has_failed && r->wait_ms == 0) ||
+	       was_interrupted_too_often(r->counts);
 }
 
 /* Take an unfinished job over from its last worker. */
@@ -93,7 +102,7 @@ adopt(struct conversion *c, rk_index job, struct queue_record r)
 		r.old.is_held = false;
 		r.old.ran_ms = 0;
 		draft_record(&c->draft, WRITE_SAME_RUN, job, r);
-	} else if (is_used_up(r.counts)) {
+	} else if (is_used_up(&r)) {
 		set_aside(&c->draft, job);
 	}
 }
@@ -106,7 +115,8 @@ tidy_waiting(struct conversion *c, const struct job_row *row)
 
 	if (row->job > c->draft.view->log.last)
 		set_aside(&c->draft, row->job);
-	else if ((row->has_old_worker || is_used_up(row->counts)) &&
+	else if ((row->has_old_worker ||
+		  was_interrupted_too_often(row->counts)) &&
 		 read_old_record(c, row, &r))
 		adopt(c, row->job, r);
 }

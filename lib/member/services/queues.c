@@ -280,10 +280,16 @@ queues_applied(struct node *n, struct slice lines, rk_index from,
 /* ---- turns ---- */
 
 static bool
-can_decide(const struct node *n)
+knows_groups(const struct node *n)
 {
 	return job_table_version(n) != 0 && service_is_up_to_date(n) &&
-	       !derived_must_wait(n) && !fencing_is_due(n);
+	       !derived_must_wait(n);
+}
+
+static bool
+can_decide(const struct node *n)
+{
+	return knows_groups(n) && !fencing_is_due(n);
 }
 
 /* A new leader, or one that has loaded its table, may find claims without a
@@ -340,7 +346,7 @@ must_visit_all(const struct node *n)
 	return n->addresses.version >= VERSION_KEYS &&
 	       (s->term != core_term(n->core) ||
 		s->table != job_table_version(n)) &&
-	       can_decide(n);
+	       knows_groups(n);
 }
 
 void

@@ -168,6 +168,7 @@ call() { # FUNCTION
 }
 
 @test "python: queues() refuses to leave out a group" {
+	lift_guard
 	cluster_start 1
 	call too_many_queues
 }

@@ -43,17 +43,10 @@ drain() {
 	timeout 120 raft-each -q -g g -k jobs --tries=3 --drain -- awk 1 >ran && sort ran | paste -sd ,
 }
 
-delete_keys() { # PATTERN
-	local key
-	for key in $(raft-dump --latest -k "$1" --format='%k\n'); do
-		get "/v1/keys/$key?reserved=1" -f -X DELETE -o body
-	done
-}
-
 jobs_go_on() {
 	prints_as_it_did jobs 0 all_jobs
 	prints_as_it_did failed 0 raft-each -g g --failed -J
-	delete_keys '@each/@workers/g/*'
+	end_leases g
 	raft-each -g g --waiting --retry
 	[ "$(drain)" = put-back,queued,running,waiting ]
 	prints_nothing drain
@@ -105,7 +98,7 @@ call_all() {
 	at '20 02:30:20'
 	then_run serve_alone alone
 	prints_as_it_did runs 0 then_run raft-once --list -J
-	delete_keys @lock/shop/crontab
+	get '/v1/keys/@lock/shop/crontab?reserved=1' -f -X DELETE -o body
 	touch mended
 	prints_nothing call_all
 	at '21 02:30'

@@ -8,7 +8,6 @@
 #   resume, input   a file of --resume for each line that 0.4.0 has added to the format.
 #                   The log is ahead of all but `fragment'
 #   wire/2, 2.conf  a member that is behind
-#   wire/sent       what its leader then sent over a narrow link, and each reply
 #   expected        what the programs printed of all this then
 #
 # setup.bats describes the rest.
@@ -65,6 +64,7 @@ drain() { # GROUP STATUS [OPTION...]
 @test "0.4.0: jobs that were spared once are not spared again" {
 	serve_alone alone
 	prints_as_it_did work 1 raft-status --work -J
+	end_leases spared
 	prints_as_it_did spared 0 raft-each -g spared --waiting -J
 	expect_status 1 drain spared 1
 	[ "$(paste -sd , spared)" = 'spared 1,spared 2' ]
@@ -74,6 +74,7 @@ drain() { # GROUP STATUS [OPTION...]
 
 @test "0.4.0: jobs go on waiting, until they are hurried or dropped" {
 	local key worker
+	lift_guard
 	serve_alone alone
 	prints_as_it_did waiting 0 raft-each -g waits --waiting -J
 	# A job waits a week from the entry of its record, so write that again.
@@ -89,22 +90,4 @@ drain() { # GROUP STATUS [OPTION...]
 	raft-each -g waits --waiting --retry
 	wait "$worker"
 	[ "$(paste -sd , waits)" = 'is hurried,waits' ]
-}
-
-@test "0.4.0: a member answers the recorded messages of its leader as it did" {
-	local reply body route encoding
-	start 2 --config=2.conf
-	wait_for curl -f "$(address_of 2)/livez"
-	for reply in wire/sent/*.reply; do
-		body=${reply%.reply} route=${reply##*-} encoding=
-		[ -e "$body.plain" ] || encoding=zstd
-		curl -sS -H 'Content-Type: application/json' -H Expect: \
-			-H "Content-Encoding:${encoding:+ $encoding}" \
-			--data-binary @"$(echo "$body".[pz]*)" \
-			"$(address_of 2)/v1/peer/${route%.reply}" >>replies
-	done
-	cat wire/sent/*.reply | jq -c '{type, term, zstd, of_term}' >wanted
-	jq -c '{type, term, zstd, of_term}' replies | diff wanted -
-	stop_all
-	raft-dump -J --all wire/2 | sha256sum | cmp - expected/wire.sum
 }

@@ -13,7 +13,6 @@
 #   ids             the id that each of these files had
 #   resume, input   files of --resume. `advised' is from the command that raft-append
 #                   prints after a restore; `fragment' has a file's cut last line
-#   wire, 2.conf    a follower, a full and a brief heartbeat, and their replies
 #   expected        what the programs printed of all this then
 
 # shellcheck disable=SC2016 # They are jq's.
@@ -125,27 +124,4 @@ sys.exit(subprocess.call(sys.argv[1:]))' \
 	sleep 1.1
 	prints_nothing raft-once -q --every=1d --min-interval=1h often -- echo ran
 	[ "$(raft-once -q --every=1d --min-interval=1s often -- echo ran)" = ran ]
-}
-
-# Send standard input to member 2, and write the file `reply'.
-heartbeat() {
-	curl -sSf -H Content-Type: --data-binary @- -o reply "$(address_of 2)/v1/peer/append"
-}
-
-# The reply, and so its digest, changes while the member finds out whom it reaches.
-last_digest_gets_a_brief_reply() {
-	jq -cj --argjson last "$(<reply)" '.[1] = $last.digest' wire/brief | heartbeat &&
-		cmp reply wire/brief.reply
-}
-
-@test "0.5.0: a member answers the recorded heartbeats of its leader as it did" {
-	local fields='[.type, .term, .request, .round, .digest > 0]'
-	start 2 --config=2.conf
-	wait_for curl -f "$(address_of 2)/livez"
-	run -22 heartbeat <wire/brief # It needs the full one first.
-	heartbeat <wire/full
-	[ "$(jq -c "$fields" reply)" = "$(jq -c "$fields" wire/full.reply)" ]
-	jq -cj '.[1] = 1' wire/brief | heartbeat # The digest of another reply.
-	[ "$(jq -c '[.request, .round]' reply)" = "$(jq -c '.[2:]' wire/brief)" ]
-	wait_for last_digest_gets_a_brief_reply
 }

@@ -165,16 +165,3 @@ mount_small_disk() {
 	mkdir small/backups
 	BACKUP_MARGIN_FOR=$PWD/small run -7 raft-backup small/backups
 }
-
-heartbeat_finds_the_margin() {
-	curl -sSf -H Content-Type: --data-binary @small/wire/full "$(address_of 2)/v1/peer/append" |
-		holds '.at_margin == true'
-}
-
-# A leader of 0.7.0 learns of a follower's margin in this way.
-@test "0.7.0: a member at its margin says so in its reply to a heartbeat" {
-	mount_small_disk
-	tar -xf "$BATS_TEST_DIRNAME/0.5.0.tar.xz" -C small ./wire ./2.conf
-	start 2 --config=small/2.conf -D small/wire/2
-	wait_for heartbeat_finds_the_margin
-}

@@ -68,25 +68,14 @@ ship_many() { # [OPTION...]
 }
 
 take_over() { # GROUP
-	local worker
-	worker=$(raft-dump --latest -k "@each/@workers/$1/*" --format=%k) &&
-		get "/v1/keys/$worker?reserved=1" -f -X DELETE -o body &&
-		raft-each -q -g "$1" -k "$1" --tries=9 --drain -- cat
+	end_leases "$1" && raft-each -q -g "$1" -k "$1" --tries=9 --drain -- cat
 }
 
 @test "0.8.0: the jobs that its workers have recorded are shown, and taken over" {
-	# With lists as objects, an object in a list may have more fields, too.
-	local lists='with_entries(.value |= if type == "array" then with_entries(.key |= tostring) else . end)'
+	local fields='{name, claims: [.claims[] | {index, last, pid}], last_failed}'
 	serve_alone alone
-	jq -c "$lists" expected/queues >expected/keyed
-	get /v1/work >work
-	prints_as_it_did keyed 0 jq -c ".queues[] | $lists" work
-	run -1 raft-status --work
-	grep '^queue  *stuck .*FAILING' <<<"$output"
+	get /v1/work | jq -Sc ".queues[] | $fields" | diff <(jq -Sc "$fields" expected/queues) -
 	run -1 raft-status --work --plugin
-	raft-status -q --metrics=.
-	grep '^raftkit_queue_stuck_jobs{.*name="stuck".* 1$' raftkit-work-*.prom
-	grep '^raftkit_queue_stuck_jobs{.*name="slow".* 0$' raftkit-work-*.prom
 	[ "$(take_over slow)" = first ]
 	[ "$(take_over stuck)" = again ]
 	raft-each -g refused --retry

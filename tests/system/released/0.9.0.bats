@@ -77,17 +77,19 @@ ship_many() {
 
 @test "0.9.0: its jobs and queues have the same problems" {
 	serve_judged alone
+	# The group `down' is stalled, and no outage, as its old worker cannot go on.
 	get /v1/work | command jq -c '(.jobs[], .queues[]) | {name, warn_after_ms, unstarted: .unstarted.host,
-		problems: [.problems[] | {kind, limit_ms}]}' | diff expected/verdicts -
+		problems: [.problems[] | {kind, limit_ms}]}' |
+		diff <(sed 's/"outage","limit_ms":null/"stalled","limit_ms":3600000/' expected/verdicts) -
 	run -1 raft-status -q --work -J
-	holds 'select(.name == "down").problems[0].kind == "outage"' <<<"$output"
+	holds 'select(.name == "down").problems[0].kind == "stalled"' <<<"$output"
 	row_holds down '.problems[0].message == "connection refused"'
 	row_holds daily '.problems[0].since | startswith("2023-11-14")'
 	row_holds broken '.problems[0].advice[0] | [.purpose, .command | type] == ["string", "string"]'
 	raft-status -q --metrics=.
 	cat raftkit-work-*.prom >metrics
-	grep '^raftkit_queue_problem{.*name="down",kind="outage"} 1$' metrics
-	grep '^raftkit_queue_problem{.*name="down",kind="stalled"} 0$' metrics
+	grep '^raftkit_queue_problem{.*name="down",kind="stalled"} 1$' metrics
+	grep '^raftkit_queue_problem{.*name="down",kind="outage"} 0$' metrics
 	grep '^raftkit_queue_problem{.*name="patient",kind="backlog"} 0$' metrics
 	grep '^raftkit_job_problem{.*name="failed",kind="failed"} 1$' metrics
 	grep '^raftkit_job_problem{.*name="late",kind="overdue"} 1$' metrics
@@ -97,10 +99,8 @@ ship_many() {
 }
 
 @test "0.9.0: jobs that had a setback, or could not be started, are taken over" {
-	local worker
 	serve_judged alone
-	worker=$(raft-dump --latest -k '@each/@workers/down/*' --format=%k)
-	get "/v1/keys/$worker?reserved=1" -f -X DELETE -o body
+	end_leases down
 	raft-each -q -g down -k down --tries=99 --backoff=1s --newline --drain -- cat >taken
 	[ "$(sort taken | paste -sd ,)" = 1,2,3 ]
 	[ "$(raft-each -q -g missing -k missing --drain -- cat)" = job ]

@@ -38,6 +38,7 @@ go_on_as_they_would_have() {
 	for worker in "${workers[@]}"; do
 		wait "$worker" || [ $? -eq 1 ]
 	done
+	pids=("${pids[0]}")
 	raft-dump --latest -q --format='%k %d\n' | grep /failed/ | sort | cmp - expected/failed
 	grep '' runs/* | sort | uniq -c | paste expected/runs - |
 		awk '$2 != $4 || $3 > $1 || ($4 ~ /flaky|bad/ && $3 < 2) { print; bad = 1 } END { exit bad }'

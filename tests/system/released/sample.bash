@@ -77,12 +77,23 @@ stop_all() {
 prints_as_it_did() { # NAME STATUS COMMAND [ARG...]
 	run "-$2" --separate-stderr "${@:3}"
 	# Whether the job `nightly' is overdue depends on the day. So does whether a queue has
-	# waited for too long, and then it is not ok.
+	# waited for too long, and then it is not ok. A group's conversion moves its position, and the
+	# leases of old workers are read only for their process.
 	# shellcheck disable=SC2016 # It is jq's.
 	holds -s --slurpfile was "expected/$1" 'length > 0 and length == ($was | length) and
 		([., $was] | transpose | all(.[0].problems as $problems | .[0] * (.[1] |
 			if .name == "nightly" then del(.ok, .overdue)
-			elif .kind == "queue" then .ok = (.ok and $problems == []) else . end) == .[0]))' <<<"$output"
+			elif .kind == "queue" then .ok = (.ok and $problems == []) | del(.moved) |
+				.workers[] |= (if has("failing") then .failing = false else . end)
+			else . end) == .[0]))' <<<"$output"
+}
+
+# Delete the leases of a group's workers, as their time would.
+end_leases() { # GROUP
+	local key
+	for key in $(raft-dump --latest -k "@each/@workers/$1/*" --format='%k\n'); do
+		get "/v1/keys/$key?reserved=1" -f -X DELETE -o body || return
+	done
 }
 
 lines_of() { # KEY [OPTION...]

@@ -123,11 +123,14 @@ start_worker() { # GROUP OPTION...
 
 @test "version 6: a job goes on waiting, and a group stays paused" {
 	local key=@each-job/waits/55 job
+	lift_guard
 	serve 1 2 3
 	wait_for raft-status --wait=healthy
 	# The job waits a week from the entry of its record, so write that again.
 	raft-dump --latest --raw -k "$key" >record
 	[ "$(status_for_boss 1 "/v1/keys/$key?reserved=1" -X PUT --data-binary @record)" = 200 ]
+	key=$(raft-dump --latest -k '@each/@workers/waits/*' --format=%k)
+	[ "$(status_for_boss 1 "/v1/keys/$key?reserved=1" -X DELETE)" = 200 ]
 	start_worker waits -k waits --tries=3 --backoff=10ms
 	for job in first second; do
 		raft-append -k waits "$job"

@@ -152,7 +152,7 @@ end(struct world *w)
 	fake_server_stop(w->server);
 }
 
-static const int willing[] = {};
+static const int willing[] = {0};
 static const struct rk_queue_options noting = {.done = note_result};
 
 /* Append `a`, then `bcde` as a batch, then `f`. */

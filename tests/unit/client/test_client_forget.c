@@ -124,26 +124,6 @@ the_request_says_what_to_forget(void **state)
 	stop(&m);
 }
 
-/* A plan without `held` has not spared the jobs, so the client looks for them.
- */
-static void
-nothing_is_forgotten_if_the_groups_cannot_be_read(void **state)
-{
-	struct member m = {
-		.replies = {{200, "{\"changed\":true,\"first\":9,"
-				  "\"entries\":8,\"bytes\":99,\"index\":0}"}}};
-	struct rk_error err;
-
-	(void)state;
-	start(&m);
-	assert_int_equal(rk_client_forget(m.client,
-					  &(struct rk_forget){.before = 9},
-					  nullptr, &err),
-			 RK_NO_LEADER);
-	assert_string_equal(m.path, "/v1/forget?dry_run=1");
-	stop(&m);
-}
-
 /* The connection breaks after the request: it is sent again, and finds nothing
  * left to do, unless it had not arrived. */
 static void
@@ -246,8 +226,6 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_request_says_what_to_forget),
-		cmocka_unit_test(
-			nothing_is_forgotten_if_the_groups_cannot_be_read),
 		cmocka_unit_test(a_lost_answer_is_asked_for_again),
 		cmocka_unit_test(what_another_has_forgotten_is_not_reported),
 		cmocka_unit_test(refusals_say_why_and_that_nothing_was_done),

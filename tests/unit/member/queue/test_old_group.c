@@ -203,18 +203,16 @@ static const struct old_job {
 	 "queued 2 2 4 r"},
 	{OF_DEAD, "r", "status 7 failed=1 lost=0 stopped=0",
 	 " wait=100 team=aa", "queued 1 0 0 r"},
-	{OF_DEAD, "r", "status 7 failed=2 lost=0 stopped=0", "",
-	 "queued 2 0 0 r"},
 	{OF_DEAD, "r", "status 7 failed=5 lost=0 stopped=0",
 	 " wait=100 team=aa", "queued 5 0 0 r"},
 	{OF_DEAD, "R", "running 0 failed=2 lost=2 stopped=0", "",
 	 "queued 0 1 0"},
 	{OF_DEAD, "u", "", "", "queued 0 1 0"},
+	/* Its tries are used up. */
 	{OF_DEAD, "r", "signal 9 failed=3 lost=0 stopped=0", "",
-	 "queued 3 0 0 r"},
+	 "failed 3 0 0 r f"},
 	{DONE, "cR", "status 7 failed=3 lost=0 stopped=0", "",
-	 "waiting 3 0 0 r c"},
-	/* It has been interrupted too often. */
+	 "failed 3 0 0 r f"},
 	{OF_DEAD, "r", "running 0 failed=0 lost=2 stopped=0", "",
 	 "failed 0 3 0 r f"},
 	{RETURNED, "r", "stopped 0 failed=0 lost=0 stopped=10", "",
@@ -367,7 +365,7 @@ leader_may_fall_after_any_entry(void **state)
 		await_conversion(f);
 		check_old_jobs(f, first);
 	}
-	assert_true(count > 12);
+	assert_true(count > 15);
 }
 
 static void
@@ -507,7 +505,8 @@ group_waits_until_an_old_lease_has_run_out(void **state)
 	assert_int_equal(
 		alone_ask(f, "POST /v1/forget",
 			  text("{\"before_index\":%" PRIu64 "}", job + 1)),
-		200);
+		409);
+	assert_true(alone_has_said(f, "the group g is at entry"));
 	assert_int_equal(alone_ask(f, text("GET /v1/log/%" PRIu64, job), ""),
 			 200);
 	assert_false(is_converted(f));

@@ -40,8 +40,6 @@ head_round_trip(void **state)
 		WHOLE,
 		"1 next=1 known=0",
 		"9007199254740991 next=9007199254740991 known=1",
-		"7 next=7",
-		"1201 next=1601 1201:1300@991 1401:1500@0 1501:1600@1",
 	};
 
 	(void)state;

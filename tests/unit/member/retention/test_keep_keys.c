@@ -232,7 +232,7 @@ setting_waits_for_a_request_to_be_repeated(void **state)
 	struct alone *f = *state;
 
 	give_up_at_once(f);
-	f->node->settings.keep_bytes = 2000;
+	f->node->settings.keep_bytes = 3000;
 	alone_wait_ms(f, FORGET_REPEAT_MS / 2);
 	assert_int_equal(first(f), 1);
 	alone_wait_ms(f, FORGET_REPEAT_MS);
