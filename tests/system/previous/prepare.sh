@@ -37,6 +37,7 @@ for file in "$tree"/tests/programs/*.bats; do
 	cat "$tree/edited" >"$file"
 done
 cp -R "$build/bin" "$build/raftkit.pc" "$build/needed.so" "$there"
+cp "$build/tests/stepped-raft-each" "$there/bin/raft-each"
 cp -P "$build"/lib/libraftkit.* "$there/lib"
 cp "$build/tests/core-drive" "$there/tests" # It contains the core.
 

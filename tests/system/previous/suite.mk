@@ -12,7 +12,12 @@ check-previous:
 	@sh tests/tools/deps.sh build test full
 	@$(MAKE) --no-print-directory $(PARALLEL) check-previous-now
 
-check-previous-now: all $B/tests/core-drive
+$B/tests/stepped-raft-each: $B/cmd/raft-each.o $B/tests/system/previous/stepped.o $(CMD_A) $(SO)
+	$(call begin,LINK)
+	$Q$(CC) $(OUR_LDFLAGS) -Wl,--wrap=work_run $(LDFLAGS) -o $@ $(filter-out $(SO),$^) \
+		$(PROGRAM_LDFLAGS)
+
+check-previous-now: all $B/tests/core-drive $B/tests/stepped-raft-each
 	@sh tests/system/previous/prepare.sh $(PREVIOUS) $B $(PREVIOUS_TREE)
 	$(if $(SOME),@echo '# SEED=$(SEED)')
 	@cd $(PREVIOUS_TREE) && env -u MAKEFLAGS -u SEED \
