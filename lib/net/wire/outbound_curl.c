@@ -492,7 +492,7 @@ prepare_body(struct curl_call *c, const struct outbound_request *request)
 	}
 	if (request->payload != nullptr)
 		c->base.payload = payload_ref(request->payload);
-	TRANSFER_SET(t, CURLOPT_POSTFIELDS, nullptr);
+	TRANSFER_SET(t, CURLOPT_POSTFIELDS, (char *)nullptr);
 	TRANSFER_SET(t, CURLOPT_POST, 1L);
 	TRANSFER_SET(t, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)len);
 	TRANSFER_SET(t, CURLOPT_UPLOAD_BUFFERSIZE, UPLOAD_BUFFER_BYTES);
