@@ -1,7 +1,7 @@
 #!/bin/sh
 # sysroot.sh - unpack Debian's libraries for another architecture: sysroot.sh ARCH DIR
 #
-# They are of the release that this machine runs, as the cross compiler is, and have its
+# They are of the release that this machine runs, as the cross linker is, and have its
 # security updates. Nothing is installed, so any user may run this. A second run downloads
 # only what has changed.
 #

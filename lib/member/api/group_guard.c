@@ -152,6 +152,24 @@ group_guard_judge(struct node *n, const struct append_body *b,
 	}
 }
 
+/* Whether the entry's key is the lease of a worker that has written it itself.
+ */
+static bool
+is_old_lease(struct guard *g)
+{
+	struct key_entry entry;
+
+	if (read_key(g) != JOB_KEY_LEASE || !read_group(g) ||
+	    !g->group->head.is_old ||
+	    !keys_find(key_table(g->node), g->key, &entry))
+		return false;
+	for (size_t i = 0; i < g->group->lease_count; i++) {
+		if (g->group->leases[i].index == entry.index)
+			return g->group->leases[i].is_old;
+	}
+	return false;
+}
+
 void
 group_guard_judge_renewal(struct node *n, struct slice key,
 			  struct guard_verdict *v)
@@ -159,7 +177,6 @@ group_guard_judge_renewal(struct node *n, struct slice key,
 	struct guard g = {.node = n, .verdict = v, .key = key};
 
 	v->what = GUARD_ALLOWS;
-	if (read_key(&g) == JOB_KEY_LEASE && read_group(&g) &&
-	    g.group->head.is_old)
+	if (is_old_lease(&g))
 		refuse_leaders_key(&g);
 }

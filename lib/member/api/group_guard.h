@@ -30,8 +30,8 @@ struct guard_verdict {
 void group_guard_judge(struct node *n, const struct append_body *b,
 		       struct guard_verdict *v);
 
-/* Judge the renewal of a lease likewise. The leases of a group that is not yet
- * converted must run out; see queue/old_group.h. */
+/* Judge the renewal of a lease likewise. The old leases of a group that is not
+ * yet converted must run out; see queue/old_group.h. */
 void group_guard_judge_renewal(struct node *n, struct slice key,
 			       struct guard_verdict *v);
 

@@ -437,7 +437,9 @@ jobs_read_serve(struct node *n, struct read *read)
 	case PROGRESS_PAUSED:
 		return !read_charge(n, read, read->jobs->page.len);
 	case PROGRESS_UNREAD:
-		read->repair_ms = n->now_ms + RETRY_MS;
+		/* The last pass comes at the end of the wait, to say why. */
+		read->repair_ms =
+			deadline_min(n->now_ms + RETRY_MS, read->held.until_ms);
 		if (!waiter_is_expired(n, &read->held))
 			return false;
 		reply_problem(n, r, PROBLEM_NO_LEADER,

@@ -488,10 +488,22 @@ group_waits_until_an_old_lease_has_run_out(void **state)
 					lease_key("w")),
 				   OLD_LEASE),
 			 200);
+	/* A leader of 0.11.0 has let this worker wait for the conversion. */
+	assert_int_equal(alone_ask(f,
+				   text("PUT /v1/keys/%s?reserved&ttl=1h",
+					lease_key("new")),
+				   "new1 7 batch=1 tries=3"),
+			 200);
 	put_position(f, text(" %" PRIu64 ":%" PRIu64 "@%" PRIu64, job, job,
 			     index_of(f, lease_key("w"))));
 	entries_left = SIZE_MAX;
 	alone_wait_ms(f, 5000);
+	assert_int_equal(
+		alone_ask(f,
+			  text("POST /v1/keys/%s?reserved&renew\nIf-Match: *",
+			       lease_key("new")),
+			  ""),
+		200);
 	assert_int_equal(
 		alone_ask(f,
 			  text("POST /v1/keys/%s?reserved&renew\nIf-Match: *",
@@ -500,8 +512,9 @@ group_waits_until_an_old_lease_has_run_out(void **state)
 		403);
 	assert_int_equal(alone_ask(f, "POST /v1/workers/g?key=g", ""), 409);
 	assert_true(alone_has_said(f, "an older release on old1"));
-	assert_int_equal(alone_ask(f, "GET /v1/jobs/g\nRaft-Wait-Ms: 0", ""),
+	assert_int_equal(alone_ask(f, "GET /v1/jobs/g\nRaft-Wait-Ms: 50", ""),
 			 503);
+	assert_true(alone_has_said(f, "an older release on old1"));
 	assert_int_equal(
 		alone_ask(f, "POST /v1/forget",
 			  text("{\"before_index\":%" PRIu64 "}", job + 1)),
