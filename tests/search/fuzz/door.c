@@ -367,6 +367,13 @@ inbound_body(const struct inbound_request *r)
 	return (struct slice){(const uint8_t *)r->body, r->body_len};
 }
 
+/* No body is dropped. */
+bool
+inbound_has_stray_body(const struct inbound_request *)
+{
+	return false;
+}
+
 /* Memory is not limited. */
 bool
 inbound_charge(struct inbound_request *r, size_t bytes)
