@@ -70,6 +70,9 @@ $B/tests/unit/%.o: OUR_CPPFLAGS += $(foreach f,$(CALLS_64),\
 WRAP_64 = $(foreach f,$(CALLS_64),\
 	$(if $(filter --wrap=$f,$(subst $(comma), ,$(WRAP_$(@F)))),-Wl$(comma)--wrap=$f64))
 
+# A program that replaces calls of libc needs this; the unit tests get it from $(UNIT_A).
+UNFORTIFIED = $B/tests/unit/support/unfortified.o
+
 # A test replaces functions at link time if the wrap.mk beside it has a WRAP_test_NAME.
 include $(wildcard tests/unit/*/wrap.mk tests/unit/*/*/wrap.mk)
 

@@ -14,3 +14,10 @@ gethostname(char *name, size_t len)
 	snprintf(name, len, "%s", host != nullptr ? host : "localhost");
 	return 0;
 }
+
+/* _FORTIFY_SOURCE may send the call here. */
+__attribute__((visibility("default"))) int
+__gethostname_chk(char *name, size_t len, size_t size)
+{
+	return gethostname(name, len < size ? len : size);
+}

@@ -19,7 +19,7 @@ $(CRASH_MEM): OUR_LDFLAGS += $(CRASH_CALLS:%=-Wl,--wrap=%)
 $B/tests/crash-faults: OUR_LDFLAGS += $(CRASH_MEMORY:%=-Wl,--wrap=mem_%)
 $B/tests/crash-faults: $B/tests/search/crash/memory.o
 $(CRASH_MEM): $B/tests/crash-%: $B/tests/search/crash/%.o $(CRASH_WORK) \
-		$(CRASH_RAM) $(CRASH_LIB_OBJ)
+		$(CRASH_RAM) $(CRASH_LIB_OBJ) $(UNFORTIFIED)
 	$(call begin,LINK)
 	$Q$(CC) $(OUR_LDFLAGS) $(LDFLAGS) -o $@ $^ $(DEPS_LIBS)
 

@@ -16,7 +16,7 @@ MODEL_WRAP_resume = $(call replaced,resume) \
 	$(if $(LARGE_FILES),$(patsubst %,-Wl$(comma)--wrap=%64,open stat fstat))
 
 $B/tests/model-call: $(MODEL_call)
-$B/tests/model-resume: $(MODEL_resume)
+$B/tests/model-resume: $(MODEL_resume) $(UNFORTIFIED)
 $(MODEL_BIN): $B/tests/model-%:
 	$(call begin,LINK)
 	$Q$(CC) $(OUR_LDFLAGS) $(MODEL_WRAP_$*) $(LDFLAGS) -o $@ $(IN_ANY_ORDER) $(DEPS_LIBS)
