@@ -81,5 +81,5 @@ has_all_of() { # GROUP FILE
 		echo "$bin" | tee -a sent >>logs/app.log
 		"$bin/raft-ship" --many -k logs --state=state 'logs/*.log'
 	done
-	raft-dump --raw -k logs/app.log | cmp - sent
+	raft-dump --raw -k "logs$PWD/logs/app.log" | cmp - sent
 }
