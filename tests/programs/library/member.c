@@ -522,6 +522,7 @@ try_program(void)
 	OK(start(&n));
 	WAIT_FOR(n.seen > 1);
 	OK(stop(&n));
+	signal(SIGCHLD, SIG_DFL); /* LeakSanitizer waits for a child. */
 	rk_program_free(machine);
 }
 

@@ -86,6 +86,15 @@ pread(int fd, void *data, size_t len, off_t at)
 	return -1;
 }
 
+/* _FORTIFY_SOURCE may send the call here. */
+ssize_t __pread_chk(int fd, void *data, size_t len, off_t at, size_t size);
+
+IN_ITS_PLACE ssize_t
+__pread_chk(int fd, void *data, size_t len, off_t at, size_t size)
+{
+	return pread(fd, data, len < size ? len : size, at);
+}
+
 IN_ITS_PLACE ssize_t
 pwritev(int fd, const struct iovec *parts, int count, off_t at)
 {

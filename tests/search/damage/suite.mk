@@ -17,6 +17,7 @@ $(DAMAGE_LIB): $(DAMAGE_LIB_OBJ)
 	$Q$(CC) $(OUR_LDFLAGS) -shared -Wl,-soname,libraftkit.so.0 $(LDFLAGS) \
 		-o $@ $^ $(DEPS_LIBS)
 
+$B/tests/search/damage/eio.o: OUR_CFLAGS += -U_FORTIFY_SOURCE
 $B/tests/search/damage/eio.so: $B/tests/search/damage/eio.o
 	$(call begin,LINK)
 	$Q$(CC) $(OUR_LDFLAGS) -shared $(LDFLAGS) -o $@ $^
