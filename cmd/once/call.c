@@ -28,6 +28,7 @@ enum step {
 struct call {
 	struct shell *shell;
 	const char *name;
+	struct path label; /* For messages. */
 	const struct timetable *timetable;
 	uint64_t slot_ms;
 	struct shell_duty duty;
@@ -89,7 +90,7 @@ put_record(struct call *c, struct rk_error *err)
 	if (store_put_record(&s->store, c->name, &c->run.record, &terms, err))
 		return err->code;
 	if (c->is_corrected)
-		jobs_warn_corrected(s->cmd, c->name, &c->run.record);
+		jobs_warn_corrected(s->cmd, c->label.text, &c->run.record);
 	return RK_OK;
 }
 
@@ -154,7 +155,7 @@ begin(struct call *c, bool is_due, struct rk_error *err)
 	c->run.follows_failure = before.state == RUN_FAILED;
 	/* The --crontab line has not noticed this yet, and now never will. */
 	if (before.state == RUN_BEGAN)
-		jobs_warn_lost(s->cmd, c->name, &before);
+		jobs_warn_lost(s->cmd, c->label.text, &before);
 	return RK_OK;
 }
 
@@ -196,6 +197,7 @@ serve(struct call *c, enum step *step, struct rk_error *err)
 	c->is_corrected = slot_plan(
 		r, c->timetable, is_after_grace(c) ? s->minute_ms : c->slot_ms,
 		s->store.now_ms);
+	c->is_corrected |= slot_advance(r, c->timetable, c->slot_ms);
 	r->command[0] = '\0';
 	return take_slot(c, step, err);
 }
@@ -231,10 +233,10 @@ decide(struct call *c, enum step *step, struct rk_error *err)
 static int
 fail(const struct call *c, const struct rk_error *err)
 {
-	char what[RK_KEY_BYTES + 128], slot[ZONE_TEXT_BYTES];
+	char what[sizeof c->label + 128], slot[ZONE_TEXT_BYTES];
 
 	snprintf(what, sizeof what,
-		 "the run of %s at %s was not made on this host", c->name,
+		 "the run of %s at %s was not made on this host", c->label.text,
 		 zone_time(slot, c->slot_ms));
 	return shell_fail(c->shell, what, err);
 }
@@ -246,6 +248,7 @@ call_main(struct shell *s)
 		crontab_find_job(&s->crontab, s->line->name);
 	struct call c = {.shell = s,
 			 .name = job->name,
+			 .label = crontab_label(&s->crontab, s->line),
 			 .timetable = &job->timetable,
 			 .slot_ms = slot_last_ms(&job->timetable, s->minute_ms),
 			 .run = {.shell = s,
@@ -267,9 +270,10 @@ call_main(struct shell *s)
 		return notice_refuse(s->cmd, nullptr,
 				     "%s was not run, as this host's clock is "
 				     "ahead of the cluster's",
-				     c.name);
+				     c.label.text);
 	if (step == STEP_NOT_DUE && is_after_grace(&c))
-		return jobs_refuse_late(s->cmd, c.name, c.slot_ms);
+		return jobs_refuse_late(s->cmd, c.label.text, c.slot_ms,
+					"--run-now");
 	if (notice_is_watched(s->cmd))
 		cmd_note(s->cmd, "%s was not run by this call; %s is on duty",
 			 c.name, c.duty.is_valid ? c.duty.is.host : "no host");

@@ -2,7 +2,6 @@
 
 #include "once/crontab.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -31,38 +30,6 @@ struct parser {
 	bool is_shared;
 	unsigned unshared_by; /* The SHELL that has replaced ours; or 0. */
 };
-
-/* ---- loading ---- */
-
-enum rk_code
-crontab_load(const char *path, char **text, size_t *len, struct rk_error *err)
-{
-	FILE *const file = path != nullptr
-				   ? fopen(path, "re")
-				   : popen("exec crontab -l 2>/dev/null", "re");
-	struct bytes all = {};
-	enum rk_code rc = RK_OK;
-
-	if (file == nullptr)
-		return cmd_error(err, RK_FAILED, nullptr, "%s",
-				 strerror(errno));
-	while (!feof(file) && !ferror(file) && all.len <= CRONTAB_BYTES_MOST)
-		all.len += fread(bytes_reserve(&all, BUFSIZ), 1, BUFSIZ, file);
-	if (ferror(file))
-		rc = cmd_error(err, RK_FAILED, nullptr, "%s", strerror(errno));
-	else if (all.len > CRONTAB_BYTES_MOST)
-		rc = cmd_error(err, RK_FAILED, nullptr,
-			       "it is larger than 16 MiB");
-	if ((path != nullptr ? fclose(file) : pclose(file)) != 0 && !rc)
-		rc = cmd_error(err, RK_FAILED, nullptr,
-			       "crontab -l has failed");
-	*len = all.len;
-	bytes_append_char(&all, '\0');
-	if (rc)
-		bytes_close(&all);
-	*text = (char *)all.data;
-	return rc;
-}
 
 /* ---- faults ---- */
 
@@ -288,6 +255,22 @@ check_local(const struct parser *p, const struct crontab_line *line)
 			  line->number, p->unshared_by);
 }
 
+static void
+check_schedule(struct crontab *t, const struct crontab_line *line)
+{
+	if (line->schedule.has_backward_range)
+		add_fault(
+			t, FAULT_REMARK, line->number,
+			"line %u: a range that runs backwards is empty; write "
+			"1-7 for mon-sun, and 22-23,0-2 for 22-2",
+			line->number);
+	else if (schedule_is_empty(&line->schedule))
+		add_fault(t, FAULT_REMARK, line->number,
+			  "line %u: no time matches its schedule; to disable a "
+			  "line, begin it with #",
+			  line->number);
+}
+
 /* `has_newline`: one follows the text. */
 static void
 read_line(const struct parser *p, char *text, bool has_newline)
@@ -318,6 +301,12 @@ read_line(const struct parser *p, char *text, bool has_newline)
 	}
 	if (text[0] == '\0')
 		spoil(t, &line, "the command is missing");
+	if (text[0] == '-' && line.kind != LINE_LOCAL)
+		spoil(t, &line,
+		      "options before the command, such as cronie's -n, are "
+		      "not supported");
+	if (line.kind == LINE_JOB && line.has_schedule)
+		check_schedule(t, &line);
 	if (strlen(text) > COMMAND_BYTES_MOST)
 		add_fault(
 			t, FAULT_REMARK, line.number,
@@ -459,6 +448,38 @@ check_zone(struct crontab *t)
 	}
 }
 
+/* Report the lines that cronie calls at other times than we expect. */
+static void
+check_cronie(struct crontab *t)
+{
+	const struct crontab_line *const last = &t->lines[t->line_count - 1];
+	const bool has_zones = t->zone[0] != '\0' &&
+			       crontab_variable(t, last, "CRON_TZ") != nullptr;
+
+	for (const struct crontab_line *l = t->lines; l <= last; l++) {
+		const char *const zone = crontab_variable(t, l, "CRON_TZ");
+		const char *const delay =
+			crontab_variable(t, l, "RANDOM_DELAY");
+
+		if (l->kind != LINE_JOB)
+			continue;
+		if (has_zones &&
+		    (zone == nullptr || strcmp(zone, t->zone) != 0))
+			add_fault(
+				t, FAULT_REMARK, l->number,
+				"line %u: its CRON_TZ must be that of --zone, "
+				"%s; give each zone its own crontab",
+				l->number, t->zone);
+		if (delay != nullptr &&
+		    strtoull(delay, nullptr, 10) >= t->grace_ms / MINUTE_MS)
+			add_fault(t, FAULT_REMARK, l->number,
+				  "line %u: with its RANDOM_DELAY, the "
+				  "--crontab line needs a --grace of more than "
+				  "%.20sm",
+				  l->number, delay);
+	}
+}
+
 /* ---- jobs ---- */
 
 static void
@@ -529,9 +550,12 @@ add_job(struct crontab *t, struct crontab_line *const *lines, size_t count,
 	size_t sound = 0;
 
 	check_commands(t, lines, count);
+	job->line = lines[0];
 	for (size_t i = 0; i < count; i++) {
 		if (lines[i]->is_faulty)
 			continue;
+		if (sound == 0)
+			job->line = lines[i];
 		schedules[sound] = lines[i]->schedule;
 		texts[sound++] = lines[i]->times;
 	}
@@ -580,6 +604,13 @@ crontab_find_job(const struct crontab *t, const char *name)
 	return t->job_count > 0 ? bsearch(name, t->jobs, t->job_count,
 					  sizeof *t->jobs, compare_job)
 				: nullptr;
+}
+
+struct path
+crontab_label(const struct crontab *t, const struct crontab_line *line)
+{
+	return path_printf("%s (line %u of %s)", line->name, line->number,
+			   t->source);
 }
 
 /* Of several lines with one command, cron has called the one that was scheduled
@@ -637,16 +668,20 @@ crontab_parse(struct crontab *t, const char *source, const char *user,
 {
 	struct parser p = {.t = t, .user = user, .shell = "/bin/sh"};
 
-	*t = (struct crontab){
-		.source = source, .text = text, .grace_ms = SLOT_GRACE_MS};
+	*t = (struct crontab){.source = source,
+			      .has_users = user == nullptr,
+			      .text = text,
+			      .grace_ms = SLOT_GRACE_MS};
 	check_encoding(t, (struct rk_data){text, len});
 	if (t->fault_count > 0 && t->faults[0].reach == FAULT_FILE)
 		return;
 	read_lines(&p, text, text + len);
 	find_duty(t);
 	check_zone(t);
-	if (t->name[0] != '\0')
-		make_jobs(t);
+	if (t->name[0] == '\0')
+		return;
+	check_cronie(t);
+	make_jobs(t);
 }
 
 void

@@ -8,6 +8,7 @@
 #ifndef ONCE_CRONTAB_H
 #define ONCE_CRONTAB_H
 
+#include "base/path.h"
 #include "once/line.h"
 #include "once/slot.h"
 #include "raftkit_keys.h"
@@ -48,6 +49,8 @@ struct crontab_variable {
 
 struct crontab_job {
 	const char *name;
+	/* Its first sound line, or else its first one. */
+	const struct crontab_line *line;
 	/* Of its sound lines. It has no schedules if all lines are faulty. */
 	struct timetable timetable;
 };
@@ -67,6 +70,7 @@ struct crontab_fault {
 
 struct crontab {
 	const char *source; /* The file's name, for messages. */
+	bool has_users;     /* Each line names its user. */
 	char *text;
 	struct crontab_line *lines;
 	struct crontab_variable *variables;
@@ -84,14 +88,8 @@ struct crontab {
 	bool stores_message;
 };
 
-/* Read the file `path`, or with null the output of `crontab -l`, and end it
- * with a NUL that `len` does not count. The caller frees `*text` with
- * mem_free(). */
-[[nodiscard]] enum rk_code crontab_load(const char *path, char **text,
-					size_t *len, struct rk_error *err);
-
-/* Parse and take such a text. `user` is the owner of a crontab without users,
- * and otherwise null; it and `source` must outlast `t`. */
+/* Parse and take a text from source_load(). `user` is the owner of a crontab
+ * without users, and otherwise null; it and `source` must outlast `t`. */
 void crontab_parse(struct crontab *t, const char *source, const char *user,
 		   char *text, size_t len);
 void crontab_close(struct crontab *t);
@@ -116,6 +114,10 @@ const struct crontab_line *crontab_find_line(const struct crontab *t,
 /* Null: there is no such job. */
 const struct crontab_job *crontab_find_job(const struct crontab *t,
 					   const char *name);
+
+/* The job's name and where its line is, for a mail. */
+struct path crontab_label(const struct crontab *t,
+			  const struct crontab_line *line);
 
 /* The first fault that refuses the calls of this line; or null. */
 const struct crontab_fault *crontab_refusal(const struct crontab *t,

@@ -4,23 +4,24 @@
 #include "once/explain.h"
 
 #include <fcntl.h>
-#include <grp.h>
-#include <pwd.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/mem.h"
-#include "base/path.h"
+#include "once/cron.h"
+#include "once/notice.h"
 #include "once/shell.h"
+#include "once/source.h"
 #include "once/zone.h"
 #include "shared/table.h"
 
-#define SYSTEMD_CRON "/lib/systemd/system-generators/systemd-crontab-generator"
+/* cron may notice a file only after a minute, and calls its lines in the next.
+ */
+#define SILENCE_MS (3 * MINUTE_MS)
 
 /* How long the cluster may take to say whether a user has access. */
 #define PROBE_MS 3000
@@ -28,7 +29,8 @@
 struct explanation {
 	struct cmd *cmd;
 	const char *path;
-	bool has_users;
+	bool is_installed;
+	struct path installed; /* Its name for cron; "" for a user's crontab. */
 	struct crontab crontab;
 	bool has_problem;
 	bool is_cluster_silent;
@@ -49,46 +51,6 @@ complain(struct explanation *e, const char *format, ...)
 
 /* ---- the file ---- */
 
-static bool
-sets_file(const struct crontab *t)
-{
-	for (size_t i = 0; i < t->variable_count; i++) {
-		if (strcmp(t->variables[i].name, CRONTAB_VARIABLE) == 0)
-			return true;
-	}
-	return false;
-}
-
-/* Whether it is /etc/crontab, or a file of /etc/cron.d. */
-static bool
-is_installed(const char *path)
-{
-	char real[PATH_MAX];
-
-	return realpath(path, real) != nullptr &&
-	       strncmp(real, "/etc/cron", strlen("/etc/cron")) == 0;
-}
-
-/* A file need not be installed yet, so its text must tell whether it has users.
- */
-static void
-parse(struct explanation *e, char *text, size_t len)
-{
-	const char *const source = e->path != nullptr ? e->path : "crontab -l";
-	struct crontab *const t = &e->crontab;
-
-	crontab_parse(t, source, nullptr, mem_dup(text, len + 1), len);
-	e->has_users =
-		e->path != nullptr &&
-		(t->duty != nullptr || sets_file(t) || is_installed(e->path));
-	if (e->has_users) {
-		mem_free(text);
-		return;
-	}
-	crontab_close(t);
-	crontab_parse(t, source, shell_user(), text, len);
-}
-
 static void
 add_row(struct table *table, const struct crontab_line *line)
 {
@@ -107,13 +69,14 @@ add_row(struct table *table, const struct crontab_line *line)
 	table_text(table, nullptr, "RUNS ON", -1, hosts);
 	table_text(table, nullptr, "NEXT", -1,
 		   line->is_faulty ? nullptr : next);
+	table_text(table, nullptr, "COMMAND", -1, line->text);
 	table_end_row(table);
 }
 
 static void
 show_lines(const struct crontab *t)
 {
-	struct table table = {};
+	struct table table = {.terminal_width = cmd_terminal_width()};
 
 	zone_enter(t->zone[0] != '\0' ? t->zone : nullptr);
 	for (size_t i = 0; i < t->line_count; i++) {
@@ -125,35 +88,26 @@ show_lines(const struct crontab *t)
 	cmd_flush();
 }
 
-static bool
-is_same_file(const char *first, const char *second)
-{
-	struct stat a, b;
-
-	return stat(first, &a) == 0 && stat(second, &b) == 0 &&
-	       a.st_dev == b.st_dev && a.st_ino == b.st_ino;
-}
-
 /* Check that a call will find its line. False: it will not. */
 static bool
 check_variable(struct explanation *e, const struct crontab_line *line)
 {
 	const char *const file =
 		crontab_variable(&e->crontab, line, CRONTAB_VARIABLE);
+	const bool has_users = e->crontab.has_users;
 	const bool is_set = file != nullptr && file[0] != '\0';
 
-	if (!e->has_users && is_set)
+	if (!has_users && is_set)
 		complain(
 			e,
 			"line %u: with crontab -e, leave out " CRONTAB_VARIABLE,
 			line->number);
-	else if (e->has_users && (!is_set || file[0] != '/'))
+	else if (has_users && (!is_set || file[0] != '/'))
 		complain(e,
 			 "line %u needs " CRONTAB_VARIABLE "=PATH above it, "
 			 "with the absolute path of this file",
 			 line->number);
-	else if (e->has_users && is_installed(e->path) &&
-		 !is_same_file(file, e->path))
+	else if (has_users && e->is_installed && !path_is_same(file, e->path))
 		complain(e,
 			 "line %u: " CRONTAB_VARIABLE " names another file, %s",
 			 line->number, file);
@@ -176,6 +130,22 @@ check_reboot(struct explanation *e, const struct crontab_line *line)
 }
 
 static void
+check_job(struct explanation *e, const struct crontab_line *line)
+{
+	if (line->schedule.has_day_step && cron_form() == FORM_BUSYBOX)
+		complain(
+			e,
+			"line %u: BusyBox counts the days of */N from 0; write "
+			"1-31/N",
+			line->number);
+	if (line_is_guarded(line->command))
+		cmd_note(e->cmd,
+			 "%s: line %u: a false test counts as a failed run; "
+			 "write `if TEST; then JOB; fi`",
+			 e->crontab.source, line->number);
+}
+
+static void
 check_lines(struct explanation *e)
 {
 	const struct crontab *const t = &e->crontab;
@@ -190,6 +160,8 @@ check_lines(struct explanation *e)
 			is_found = check_variable(e, line);
 		if (line->kind == LINE_REBOOT)
 			check_reboot(e, line);
+		if (line->kind == LINE_JOB)
+			check_job(e, line);
 	}
 	if (t->duty != nullptr) {
 		const char *const shell = crontab_variable(t, t->duty, "SHELL");
@@ -200,7 +172,7 @@ check_lines(struct explanation *e)
 				 "path of a program on this host",
 				 t->duty->number, shell);
 	}
-	if (path_exists(SYSTEMD_CRON))
+	if (cron_is_systemd())
 		complain(e, "systemd-cron is not supported");
 }
 
@@ -229,6 +201,75 @@ check_intent(const struct explanation *e)
 	zone_leave();
 }
 
+/* ---- whether cron runs it ---- */
+
+/* When this host's --crontab line has last succeeded; 0: never. */
+static uint64_t
+find_success_ms(const struct crontab *t, uid_t uid)
+{
+	/* The last one is for a TMPDIR that PAM sets. */
+	const char *const dirs[] = {crontab_variable(t, t->duty, "TMPDIR"),
+				    nullptr, getenv("TMPDIR")};
+	const char *const file = crontab_variable(t, t->duty, CRONTAB_VARIABLE);
+	uint64_t last_ms = 0;
+
+	for (size_t i = 0; i < LEN(dirs); i++) {
+		const uint64_t ms = notice_success_ms(
+			&(struct notice_caller){uid, dirs[i], file});
+
+		if (ms > last_ms)
+			last_ms = ms;
+	}
+	return last_ms;
+}
+
+/* A time that is far in the future is from before the clock was set back. */
+static bool
+is_recent(uint64_t time_ms)
+{
+	const uint64_t now_ms = clock_wall_ms();
+
+	return time_ms + SILENCE_MS > now_ms && time_ms < now_ms + SILENCE_MS;
+}
+
+static void
+check_success(struct explanation *e)
+{
+	const struct crontab *const t = &e->crontab;
+	const struct passwd *const user = getpwnam(t->duty->user);
+	const uint64_t success_ms =
+		user != nullptr ? find_success_ms(t, user->pw_uid) : 0;
+	char date[ZONE_TEXT_BYTES];
+
+	if (success_ms != 0)
+		printf("\nThis host's --crontab line last succeeded at %s.\n",
+		       zone_date(date, success_ms));
+	else
+		puts("\nThis host's --crontab line has not succeeded yet.");
+	cmd_flush();
+	if (!is_recent(success_ms) &&
+	    !is_recent(cron_changed_ms(t->has_users ? e->installed.text
+						    : nullptr)))
+		complain(e, "it is installed, but its --crontab line has not "
+			    "succeeded for three minutes\n  check that cron is "
+			    "running, and look for cron and raft-once in "
+			    "syslog");
+}
+
+static void
+check_installation(struct explanation *e)
+{
+	const char *const why = e->crontab.has_users
+					? cron_why_ignored(e->installed.text)
+					: nullptr;
+
+	if (e->crontab.duty != nullptr)
+		check_success(e);
+	if (why != nullptr)
+		complain(e, "Debian's cron ignores %s: %s", e->installed.text,
+			 why);
+}
+
 /* ---- the users ---- */
 
 /* The results of a probe, as exit statuses. */
@@ -247,9 +288,23 @@ become(const struct explanation *e, const struct crontab_line *line,
 
 		setenv(v->name, v->value, 1);
 	}
-	return user->pw_uid == geteuid() ||
-	       (initgroups(user->pw_name, user->pw_gid) == 0 &&
-		setgid(user->pw_gid) == 0 && setuid(user->pw_uid) == 0);
+	return cron_become(user);
+}
+
+/* `s` has an open store. */
+static void
+note_duty(struct shell *s)
+{
+	struct rk_error ignored;
+	struct shell_duty d;
+
+	if (shell_identify(s, "", &ignored) == RK_OK &&
+	    shell_get_duty(s, &d, &ignored) == RK_OK && d.is_valid &&
+	    strcmp(d.is.host, s->own.host) != 0)
+		cmd_note(s->cmd,
+			 "%s is on duty, so the crontab of that host counts, "
+			 "and not this one",
+			 d.is.host);
 }
 
 /* Ask for the write that the line's call makes, on a condition that cannot
@@ -262,18 +317,20 @@ try_write(struct explanation *e, const struct crontab_line *line,
 		store_key(KEY_LOCKS, e->crontab.name, KEY_DUTY_END);
 	const struct store_terms terms = {{{duty.text, 0}}};
 	rk_index index = CMD_NUMBER_MAX;
-	struct store store;
+	struct shell s = {.cmd = e->cmd, .crontab = e->crontab};
 	enum rk_code rc;
 
-	if (store_open(&store, e->cmd, 0, err))
+	if (store_open(&s.store, e->cmd, 0, err))
 		return err->code;
-	rk_client_set_timeout(store.client, PROBE_MS);
-	rc = store_put(&store,
+	rk_client_set_timeout(s.store.client, PROBE_MS);
+	rc = store_put(&s.store,
 		       line->kind == LINE_DUTY
 			       ? duty.text
 			       : store_key(KEY_JOBS, line->name, "").text,
 		       "", 0, &terms, &index, err);
-	rk_client_close(store.client);
+	if (rc == STORE_CHANGED && line->kind == LINE_DUTY)
+		note_duty(&s);
+	rk_client_close(s.store.client);
 	return rc;
 }
 
@@ -290,7 +347,12 @@ probe(struct explanation *e, const struct crontab_line *line,
 	if (!become(e, line, user))
 		return ACCESS_GRANTED;
 	if (has_file && faccessat(AT_FDCWD, file, R_OK, AT_EACCESS) < 0)
-		complain(e, "%s cannot read %s", line->user, file);
+		complain(e,
+			 "%s cannot read %s\n  let all users read the file; "
+			 "if its directory is closed to them, move the file to "
+			 "an open one, name it in " CRONTAB_VARIABLE ", and "
+			 "link to it with ln -s",
+			 line->user, file);
 	rc = e->is_cluster_silent || line->kind == LINE_REBOOT
 		     ? STORE_CHANGED
 		     : try_write(e, line, &err);
@@ -371,16 +433,17 @@ explain_main(struct cmd *c, const char *path)
 {
 	struct explanation e = {.cmd = c, .path = path};
 	struct rk_error err;
-	size_t len;
-	char *text;
 
-	if (crontab_load(path, &text, &len, &err)) {
+	if (source_open(&e.crontab, path, nullptr, &err)) {
 		cmd_warn(c, "cannot read %s: %s",
 			 path != nullptr ? path : "your crontab", err.text);
 		return RK_FAILED;
 	}
-	parse(&e, text, len);
+	e.is_installed = path == nullptr || cron_spool_owner(path) != nullptr ||
+			 cron_find_installed(path, &e.installed);
 	show_lines(&e.crontab);
+	if (e.is_installed)
+		check_installation(&e);
 	check_lines(&e);
 	if (e.crontab.duty != nullptr)
 		check_intent(&e);

@@ -178,7 +178,8 @@ jobs_warn_corrected(const struct cmd *c, const char *name,
 }
 
 int
-jobs_refuse_late(const struct cmd *c, const char *name, uint64_t slot_ms)
+jobs_refuse_late(const struct cmd *c, const char *name, uint64_t slot_ms,
+		 const char *option)
 {
 	char now[ZONE_TEXT_BYTES], slot[ZONE_TEXT_BYTES];
 
@@ -187,9 +188,10 @@ jobs_refuse_late(const struct cmd *c, const char *name, uint64_t slot_ms)
 			     "was %s\n  if cron has "
 			     "another time zone, give --zone; to run the job "
 			     "by hand, give its "
-			     "name and --force",
+			     "name and %s",
 			     name, zone_time(now, clock_wall_ms()),
-			     slot_ms != 0 ? zone_time(slot, slot_ms) : "never");
+			     slot_ms != 0 ? zone_time(slot, slot_ms) : "never",
+			     option);
 }
 
 /* ---- --list ---- */
@@ -463,7 +465,9 @@ describe_plan(const struct run_record *r, uint64_t now_ms,
 	if (r->paused_ms > now_ms)
 		snprintf(text, JOBS_TEXT_BYTES, "; paused until %s",
 			 zone_time(time, r->paused_ms));
-	else if (r->cron[0] != '\0' && r->due_ms != 0 && r->late_ms <= now_ms)
+	else if (run_record_is_never_due(r))
+		snprintf(text, JOBS_TEXT_BYTES, "; " RUN_NEVER_DUE);
+	else if (run_record_has_missed(r) && r->late_ms <= now_ms)
 		snprintf(text, JOBS_TEXT_BYTES, "; the run of %s was missed",
 			 zone_time(time, r->due_ms));
 }

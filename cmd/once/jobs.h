@@ -30,9 +30,10 @@ void jobs_warn_corrected(const struct cmd *c, const char *name,
 			 const struct run_record *r);
 
 /* Refuse a call that is not due, and comes after the grace of its slot. It is
- * from a person, or from a cron that has another time zone. Returns the exit
- * status. */
-int jobs_refuse_late(const struct cmd *c, const char *name, uint64_t slot_ms);
+ * from a person, or from a cron that has another time zone. `option` runs the
+ * job by hand. Returns the exit status. */
+int jobs_refuse_late(const struct cmd *c, const char *name, uint64_t slot_ms,
+		     const char *option);
 
 /* Exits if `name` cannot be that of a job. */
 void jobs_check_name(const struct cmd *c, const char *name);

@@ -16,8 +16,9 @@
  * the next look of a waiting job (call.c) still fit into 90 s. */
 #define LEASE_MS 80000
 
-/* For how much of its minute the call waits for a cluster that is down. */
-#define PATIENCE_MS 50000
+/* For how much of its minute the call waits, for the duty or for a cluster that
+ * is down. BusyBox skips a line whose last call is still there at second 50. */
+#define PATIENCE_MS 49000
 
 /* How long an edit may take to reach all hosts. */
 #define EDIT_MS (10 * MINUTE_MS)
@@ -129,12 +130,12 @@ compare_files(const struct shell *s, const struct shell_duty *d)
 			 s->crontab.source, d->is.host);
 }
 
-/* Wait until the duty changes. False: the minute is over, or the cluster is
+/* Wait until the duty changes. False: the time is over, or the cluster is
  * down, which the next call reports. The lease outlasts a member that hangs. */
 static bool
 await_change(struct shell *s, rk_index duty)
 {
-	const uint64_t end_ms = s->minute_ms + MINUTE_MS - SHELL_GAP_MS;
+	const uint64_t end_ms = s->minute_ms + PATIENCE_MS;
 	const uint64_t now_ms = clock_wall_ms();
 	struct rk_key_value value;
 	struct rk_error ignored;
@@ -179,6 +180,7 @@ keep(struct shell *s, struct rk_error *err)
 		notice_clear(DUTY_TOPIC);
 		if (d.index != 0 && !d.is_own) {
 			notice_clear(SHELL_CLUSTER_TOPIC);
+			notice_success();
 			compare_files(s, &d);
 			if (!await_change(s, d.index))
 				return 0;
@@ -195,6 +197,7 @@ keep(struct shell *s, struct rk_error *err)
 		return -1;
 	notice_clear(SHELL_CLUSTER_TOPIC);
 	notice_clear(DIFFERENCE_TOPIC);
+	notice_success();
 	return 0;
 }
 

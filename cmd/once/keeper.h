@@ -1,7 +1,7 @@
 /* keeper.h - the line `raft-once --crontab NAME`, which cron calls each minute.
  *
  * It takes the duty if that is free, and renews it if this host has it; a round
- * over all jobs follows (round.h). On other hosts it waits until the end of its
+ * over all jobs follows (round.h). On other hosts it waits for most of its
  * minute, so that one of them takes a duty as soon as the lease expires. */
 
 #ifndef ONCE_KEEPER_H

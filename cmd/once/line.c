@@ -46,33 +46,73 @@ cut_at_percent(const char *text, const char *escapable)
 char *
 line_command(const char *text)
 {
-	return cut_at_percent(text, "%\\");
+	return line_passed(text, FORM_DEBIAN);
 }
 
-static bool
-is_command(const char *form, size_t len, const char *command)
+char *
+line_passed(const char *text, enum line_form form)
 {
-	len = trimmed_len(form, len);
-	return trimmed_len(command, strlen(command)) == len &&
-	       memcmp(form, command, len) == 0;
+	char *command;
+
+	if (form != FORM_BUSYBOX)
+		return cut_at_percent(text, form == FORM_DEBIAN ? "%\\" : "%");
+	command = mem_strdup(text);
+	command[trimmed_len(command, strcspn(command, "#"))] = '\0';
+	return command;
+}
+
+char *
+line_input(const char *text, enum line_form form)
+{
+	char *const input = mem_alloc(strlen(text) + 2, 1);
+	size_t len = 0;
+
+	while (*text != '\0' && *text != '%')
+		text += text[0] == '\\' && text[1] != '\0' ? 2 : 1;
+	if (*text == '\0' || form == FORM_BUSYBOX)
+		return input;
+	while (*++text != '\0') {
+		if (text[0] == '\\' && text[1] == '%')
+			input[len++] = *++text;
+		else
+			input[len++] = *text == '%' ? '\n' : *text;
+	}
+	if (len > 0 && input[len - 1] != '\n')
+		input[len] = '\n';
+	return input;
 }
 
 enum line_form
 line_form_of(const char *text, const char *command)
 {
-	char *const debian = line_command(text);
-	char *const cronie = cut_at_percent(text, "%");
-	enum line_form form = FORM_NONE;
+	const char *const begin = command + strspn(command, BLANKS);
+	const size_t len = trimmed_len(begin, strlen(begin));
+	enum line_form form = FORM_DEBIAN;
 
-	if (is_command(debian, strlen(debian), command))
-		form = FORM_DEBIAN;
-	else if (is_command(cronie, strlen(cronie), command))
-		form = FORM_CRONIE;
-	else if (is_command(text, strcspn(text, "#"), command))
-		form = FORM_BUSYBOX;
-	mem_free(debian);
-	mem_free(cronie);
+	for (; form != FORM_NONE; form--) {
+		char *const passed = line_passed(text, form);
+		const bool is_same = strlen(passed) == len &&
+				     memcmp(passed, begin, len) == 0;
+
+		mem_free(passed);
+		if (is_same)
+			break;
+	}
 	return form;
+}
+
+bool
+line_is_guarded(const char *command)
+{
+	static const char *const tests[] = {"test ", "[ ", "[[ ",
+					    "command -v "};
+
+	for (size_t i = 0; i < LEN(tests); i++) {
+		if (strncmp(command, tests[i], strlen(tests[i])) == 0)
+			return strstr(command, "&&") != nullptr &&
+			       strstr(command, "||") == nullptr;
+	}
+	return false;
 }
 
 /* ---- the name ---- */
@@ -142,6 +182,15 @@ find_program(const char *at)
 	while (strspn(at, VARIABLE) > 0 && at[strspn(at, VARIABLE)] == '=')
 		at = skip_word(at);
 	return at;
+}
+
+bool
+line_has_hash(const char *name)
+{
+	const char *const dash = strrchr(name, '-');
+
+	return dash != nullptr && strlen(dash + 1) == 6 &&
+	       strspn(dash + 1, "0123456789abcdef") == 6;
 }
 
 void

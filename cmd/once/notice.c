@@ -21,6 +21,8 @@
 
 #define REPEAT_MS (60 * MINUTE_MS)
 
+#define SUCCESS_TOPIC "success"
+
 /* The content of the file. */
 struct stamp {
 	uint64_t cause;
@@ -28,10 +30,9 @@ struct stamp {
 };
 
 static struct path
-path_of(const char *topic)
+path_for(const struct notice_caller *caller, const char *topic)
 {
-	const char *const dir = getenv("TMPDIR");
-	const char *const file = getenv(CRONTAB_VARIABLE);
+	const char *const dir = caller->dir, *const file = caller->file;
 	char host[HOLDER_HOST_BYTES + 1];
 	uint64_t hash = hash_fnv(HASH_FNV_EMPTY, topic, strlen(topic) + 1);
 
@@ -41,7 +42,16 @@ path_of(const char *topic)
 		hash = hash_fnv(hash, file, strlen(file));
 	return path_printf("%s/raft-once-%u-%016" PRIx64,
 			   dir != nullptr && dir[0] == '/' ? dir : "/tmp",
-			   (unsigned)geteuid(), hash);
+			   (unsigned)caller->uid, hash);
+}
+
+static struct path
+path_of(const char *topic)
+{
+	const struct notice_caller self = {geteuid(), getenv("TMPDIR"),
+					   getenv(CRONTAB_VARIABLE)};
+
+	return path_for(&self, topic);
 }
 
 /* Other users may write to the directory. -1: the file is not this user's own.
@@ -89,6 +99,31 @@ void
 notice_clear(const char *topic)
 {
 	unlink(path_of(topic).text);
+}
+
+/* The time is the file's mtime, which other users can read, too. */
+void
+notice_success(void)
+{
+	const struct timespec now = {.tv_sec =
+					     (time_t)(clock_wall_ms() / 1000)};
+	const int fd = open_stamp(SUCCESS_TOPIC);
+
+	if (fd < 0)
+		return;
+	futimens(fd, (struct timespec[]){now, now});
+	close(fd);
+}
+
+uint64_t
+notice_success_ms(const struct notice_caller *caller)
+{
+	struct stat s;
+
+	return lstat(path_for(caller, SUCCESS_TOPIC).text, &s) == 0 &&
+			       s.st_uid == caller->uid
+		       ? 1000 * (uint64_t)s.st_mtime
+		       : 0;
 }
 
 int

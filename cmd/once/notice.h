@@ -8,6 +8,8 @@
 #ifndef ONCE_NOTICE_H
 #define ONCE_NOTICE_H
 
+#include <sys/types.h>
+
 #include "shared/cmd.h"
 
 struct notice {
@@ -23,6 +25,18 @@ bool notice_is_due(const struct notice *n);
 
 /* The fault has ended. */
 void notice_clear(const char *topic);
+
+/* Note that the --crontab line has succeeded now. */
+void notice_success(void);
+
+/* What decides which files a call uses. */
+struct notice_caller {
+	uid_t uid;
+	const char *dir, *file; /* Its TMPDIR and RAFT_CRONTAB; or null. */
+};
+
+/* When such a caller has last noted a success, as Unix time; 0: never. */
+uint64_t notice_success_ms(const struct notice_caller *caller);
 
 /* Write why a call is refused to syslog, as the host may send no mail. Print
  * it, too, if `n` is due. With null for `n`, the --crontab line has the mail.

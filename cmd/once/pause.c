@@ -9,6 +9,8 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "once/jobs.h"
+#include "once/line.h"
+#include "once/schedule.h"
 #include "once/store.h"
 #include "once/zone.h"
 #include "records/duty.h"
@@ -18,9 +20,24 @@ struct pause {
 	uint64_t until_ms; /* 0: resume. */
 	/* The crontab's pause so far; 0: none. */
 	uint64_t earlier_ms;
-	size_t kept;  /* The jobs that keep a longer pause of their own. */
-	size_t count; /* Of the jobs that have it now. */
+	size_t kept;   /* The jobs that keep a longer pause of their own. */
+	size_t count;  /* Of the jobs that have it now. */
+	bool has_hash; /* The one job is named after its command. */
 };
+
+/* The record's new `paused`. If no call has come for a run that the pause has
+ * skipped, that run stays skipped after a resume. */
+static uint64_t
+end_of(const struct pause *p, const struct run_record *r)
+{
+	const uint64_t minute_ms = p->store.now_ms / MINUTE_MS * MINUTE_MS;
+	const uint64_t end_ms =
+		r->paused_ms < minute_ms ? r->paused_ms : minute_ms;
+
+	return p->until_ms == 0 && r->due_ms != 0 && r->due_ms < end_ms
+		       ? end_ms
+		       : p->until_ms;
+}
 
 /* Does nothing if the job has no schedule. */
 static enum rk_code
@@ -28,10 +45,11 @@ pause_job(struct pause *p, const char *name, struct run_record *r,
 	  struct rk_error *err)
 {
 	while (r->cron[0] != '\0') {
+		const uint64_t until_ms = end_of(p, r);
 		enum rk_code rc = RK_OK;
 
-		if (r->paused_ms != p->until_ms) {
-			r->paused_ms = p->until_ms;
+		if (r->paused_ms != until_ms) {
+			r->paused_ms = until_ms;
 			rc = store_put_record(&p->store, name, r, nullptr, err);
 		}
 		if (rc != STORE_CHANGED) {
@@ -123,6 +141,7 @@ pause_name(struct pause *p, const char *name, uint64_t duration_ms,
 	    (may_be_crontab && r.cron[0] == '\0' &&
 	     pause_crontab(p, name, err)))
 		return err->code;
+	p->has_hash = run_record_is_of_crontab(&r) && line_has_hash(name);
 	if (p->count + p->kept > 0)
 		return RK_OK;
 	if (r.index != 0)
@@ -153,6 +172,10 @@ pause_set(struct cmd *c, const char *name, uint64_t duration_ms)
 		cmd_note(c, "%zu job%s paused until %s", p.count,
 			 p.count == 1 ? " is" : "s are",
 			 zone_time(until, p.until_ms));
+	if (duration_ms != 0 && p.has_hash)
+		cmd_note(c, "an edit of its command renames the job, and ends "
+			    "this pause\n  for a lasting name, end the command "
+			    "with # job: NAME");
 	if (p.kept > 0)
 		cmd_note(c, "%zu job%s own pause; see raft-once --list", p.kept,
 			 p.kept == 1 ? " keeps its" : "s keep their");

@@ -12,6 +12,10 @@
 /* How often the round looks at a record that keeps changing. */
 #define LOOKS_MOST 3
 
+/* The schedule in the record of a new job whose lines are faulty. Such a job is
+ * never due, which the checks report. */
+#define FAULTY_SCHEDULE "faulty"
+
 struct round {
 	struct shell *shell;
 	rk_index duty;
@@ -57,18 +61,49 @@ update(const struct shell *s, const struct timetable *t, struct store_job *job)
 		r->state = RUN_ABANDONED;
 		r->status = CMD_STATUS_LOST;
 		snprintf(r->message, sizeof r->message,
-			 "its host failed or was cut off during the run");
+			 "during the run, its host failed or lost contact with "
+			 "the cluster's majority");
 	}
+	if (r->state == RUN_NONE)
+		*r = (struct run_record){.index = r->index,
+					 .state = RUN_NEW,
+					 .host = "-",
+					 .cron = FAULTY_SCHEDULE,
+					 .paused_ms = r->paused_ms};
 	n.first_missed_ms = slot_report(r, t, s->minute_ms);
 	return n;
 }
 
-/* Write what is new about a job, or delete its record if it `is_removed`. */
+static void
+tell(const struct shell *s, const struct crontab_job *known,
+     const struct store_job *job, const struct run_record *before,
+     struct news n)
+{
+	const struct path label =
+		known != nullptr ? crontab_label(&s->crontab, known->line)
+				 : path_printf("%s", job->name);
+
+	if (n.is_corrected)
+		jobs_warn_corrected(s->cmd, label.text, &job->record);
+	if (n.is_lost)
+		jobs_warn_lost(s->cmd, label.text, before);
+	if (n.first_missed_ms != 0)
+		jobs_warn_missed(s->cmd, label.text, n.first_missed_ms,
+				 job->record.missed_ms);
+	if (known != nullptr && (n.is_lost || n.first_missed_ms != 0))
+		fprintf(stderr,
+			"  to make up for that: raft-once --run-now %s\n",
+			job->name);
+}
+
+/* Write what is new about a job, or delete its record if `known` is null. */
 static enum rk_code
-write_job(struct round *o, const struct timetable *t, bool is_removed,
-	  struct store_job *job, struct rk_error *err)
+write_job(struct round *o, const struct timetable *t,
+	  const struct crontab_job *known, struct store_job *job,
+	  struct rk_error *err)
 {
 	struct shell *const s = o->shell;
+	const bool is_removed = known == nullptr;
 	const struct run_record before = job->record;
 	const struct store_key lock = store_key(KEY_RUNNING, job->name, "");
 	struct store_terms terms = {{{s->duty_key.text, o->duty}}};
@@ -93,13 +128,7 @@ write_job(struct round *o, const struct timetable *t, bool is_removed,
 		       : store_put_record(&s->store, job->name, &job->record,
 					  &terms, err))
 		return err->code;
-	if (n.is_corrected)
-		jobs_warn_corrected(s->cmd, job->name, &job->record);
-	if (n.is_lost)
-		jobs_warn_lost(s->cmd, job->name, &before);
-	if (n.first_missed_ms != 0)
-		jobs_warn_missed(s->cmd, job->name, n.first_missed_ms,
-				 job->record.missed_ms);
+	tell(s, known, job, &before, n);
 	return RK_OK;
 }
 
@@ -116,11 +145,12 @@ visit(struct round *o, const struct crontab_job *known, struct store_job *job,
 		const struct run_record *const r = &job->record;
 		enum rk_code rc;
 
-		if (t->count == 0 && !run_record_is_of_crontab(r))
+		if (t->count == 0 && !run_record_is_of_crontab(r) &&
+		    (known == nullptr || r->state != RUN_NONE))
 			break;
 		if (known == nullptr && r->state == RUN_BEGAN && job->is_locked)
 			break;
-		rc = write_job(o, t, known == nullptr, job, err);
+		rc = write_job(o, t, known, job, err);
 		if (rc != STORE_CHANGED)
 			return rc;
 		/* A call has come in between. The next round knows its lock. */

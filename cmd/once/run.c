@@ -102,12 +102,12 @@ pass_signal(int number)
 	const int before = errno;
 
 	if (command_pid != 0)
-		kill(command_pid, number);
+		kill(-command_pid, number);
 	errno = before;
 }
 
 /* cron logs the id of this process as the job's. So whoever signals it means
- * the command. */
+ * the command, or the command's process group. */
 static void
 handle_signals(void (*handler)(int number))
 {
@@ -125,7 +125,10 @@ supervise(struct run *r, struct relay *relay)
 {
 	const struct timespec pause = {.tv_sec = RENEW_S};
 	const bool has_lock = r->lock != 0;
-	struct cmd_task task = {.input = -1,
+	char **own;
+	struct cmd_task task = {.input = r->environment != nullptr ? r->input
+								   : -1,
+				.has_session = true,
 				.errors = relay_begin(relay),
 				.merges_output = relay->merges_output};
 	struct cmd_result result = {};
@@ -138,7 +141,11 @@ supervise(struct run *r, struct relay *relay)
 	 * process. */
 	words[2] = mem_strdup(words[2]);
 	memset(r->shell->command, 0, strlen(words[2]));
+	own = environ;
+	if (r->environment != nullptr)
+		environ = r->environment;
 	result.error = cmd_job_start_task(&task, words, &pid);
+	environ = own;
 	mem_free(words[2]);
 	if (task.errors != 0)
 		close(task.errors);
@@ -183,7 +190,8 @@ record_end(struct run *r, uint64_t patience_ms)
 		run_unlock(r);
 	else if (!store_is_outage(rc))
 		cmd_warn(r->shell->cmd, "the end of %s is not recorded: %s",
-			 name, err.text);
+			 crontab_label(&r->shell->crontab, r->shell->line).text,
+			 err.text);
 	return rc;
 }
 
@@ -210,7 +218,8 @@ static void
 note_result(struct run *r, const struct cmd_result *result, struct relay *relay)
 {
 	struct run_record *const record = &r->record;
-	const char *const name = r->shell->line->name;
+	const struct path label =
+		crontab_label(&r->shell->crontab, r->shell->line);
 	const int signal =
 		WIFSIGNALED(result->status) ? WTERMSIG(result->status) : 0;
 	char how[FAILURE_TEXT_BYTES];
@@ -233,9 +242,9 @@ note_result(struct run *r, const struct cmd_result *result, struct relay *relay)
 	if (r->follows_failure)
 		return;
 	if (result->error != 0)
-		cmd_warn(r->shell->cmd, "%s: %s", name, record->message);
+		cmd_warn(r->shell->cmd, "%s: %s", label.text, record->message);
 	else
-		cmd_warn(r->shell->cmd, "%s %s", name, how);
+		cmd_warn(r->shell->cmd, "%s %s", label.text, how);
 }
 
 int

@@ -14,6 +14,10 @@ struct run {
 	rk_index lock;        /* 0: this process does not hold it. */
 	struct run_record record;
 	bool follows_failure; /* The previous run has failed, too. */
+	/* If cron has not made the call: the command's variables, and its
+	 * standard input. Otherwise `environment` is null. */
+	char **environment;
+	int input;
 };
 
 /* STORE_CHANGED: another process holds the lock. */

@@ -96,7 +96,8 @@ read_char(const char **at, char c)
 
 /* Add a value, or a range with an optional step, to `bits`. */
 static bool
-read_range(const struct field *f, const char **at, uint64_t *bits)
+read_range(struct schedule *s, const struct field *f, const char **at,
+	   uint64_t *bits)
 {
 	unsigned first = f->least, last = f->most, step = 1;
 
@@ -112,18 +113,19 @@ read_range(const struct field *f, const char **at, uint64_t *bits)
 	}
 	if (read_char(at, '/') && (!read_number(at, &step) || step == 0))
 		return false;
+	s->has_backward_range |= first > last;
 	for (unsigned value = first; value <= last; value += step)
 		*bits |= UINT64_C(1) << value;
 	return true;
 }
 
 static bool
-read_list(const struct field *f, const char *at, const char *end,
-	  uint64_t *bits)
+read_list(struct schedule *s, const struct field *f, const char *at,
+	  const char *end, uint64_t *bits)
 {
 	*bits = 0;
 	do {
-		if (!read_range(f, &at, bits))
+		if (!read_range(s, f, &at, bits))
 			return false;
 	} while (read_char(&at, ','));
 	return at == end;
@@ -136,6 +138,7 @@ schedule_read(struct schedule *s, const char *text, struct rk_error *err)
 				  &s->weekdays};
 	bool is_star[LEN(fields)];
 
+	*s = (struct schedule){};
 	text = schedule_expand(text);
 	if (text[0] == '@')
 		return cmd_error(err, RK_USAGE, nullptr, "bad time \"%.40s\"",
@@ -148,7 +151,7 @@ schedule_read(struct schedule *s, const char *text, struct rk_error *err)
 		if (word == text)
 			return cmd_error(err, RK_USAGE, nullptr,
 					 "the %s is missing", fields[i].name);
-		if (!read_list(&fields[i], word, text, bits[i]))
+		if (!read_list(s, &fields[i], word, text, bits[i]))
 			return cmd_error(err, RK_USAGE, nullptr,
 					 "bad %s \"%.*s\"", fields[i].name,
 					 text - word < 40 ? (int)(text - word)
@@ -161,6 +164,7 @@ schedule_read(struct schedule *s, const char *text, struct rk_error *err)
 	s->weekdays = (s->weekdays | s->weekdays >> 7) & 0x7f;
 	s->is_wild = is_star[0] || is_star[1];
 	s->needs_both_days = is_star[2] || is_star[4];
+	s->has_day_step = is_star[2] && s->days != UINT32_MAX - 1;
 	return RK_OK;
 }
 
@@ -221,6 +225,13 @@ find_local(const struct schedule *s, int64_t local, int64_t end, int step)
 				 : day * DAY_MINUTES - 1;
 	}
 	return NO_MINUTE;
+}
+
+bool
+schedule_is_empty(const struct schedule *s)
+{
+	return s->minutes == 0 || s->hours == 0 ||
+	       find_local(s, 0, SEARCH_MINUTES, 1) == NO_MINUTE;
 }
 
 /* ---- clock changes ---- */

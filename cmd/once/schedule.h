@@ -23,6 +23,9 @@ struct schedule {
 	uint64_t minutes, hours, days, months, weekdays;
 	bool needs_both_days;
 	bool is_wild; /* The minute or the hour begins with `*`. */
+	/* Other crons read these two in their own ways. */
+	bool has_backward_range;
+	bool has_day_step; /* The day of the month has `*` with a step. */
 };
 
 /* The five fields for which a word such as `@daily` stands; otherwise `text`.
@@ -35,6 +38,9 @@ const char *schedule_expand(const char *text);
 					 struct rk_error *err);
 
 bool schedule_is_every_minute(const struct schedule *s);
+
+/* Whether no time matches. */
+bool schedule_is_empty(const struct schedule *s);
 
 /* The first scheduled minute after `time_ms`, and the last one up to it. 0:
  * there is none. */

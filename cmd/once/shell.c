@@ -3,7 +3,6 @@
 #include "once/shell.h"
 
 #include <errno.h>
-#include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -14,21 +13,9 @@
 #include "once/keeper.h"
 #include "once/notice.h"
 #include "once/run.h"
+#include "once/source.h"
 #include "once/zone.h"
 #include "shared/host.h"
-
-/* cron sets LOGNAME to the line's user, who may share a uid with others. */
-const char *
-shell_user(void)
-{
-	const char *const name = getenv("LOGNAME");
-	const struct passwd *user;
-
-	if (name != nullptr)
-		return name;
-	user = getpwuid(getuid());
-	return user != nullptr ? user->pw_name : "";
-}
 
 enum rk_code
 shell_get_duty(struct shell *s, struct shell_duty *d, struct rk_error *err)
@@ -79,8 +66,8 @@ shell_fail(const struct shell *s, const char *what, const struct rk_error *err)
 				     : err->hint);
 }
 
-static enum rk_code
-identify(struct shell *s, const char *source, struct rk_error *err)
+enum rk_code
+shell_identify(struct shell *s, const char *source, struct rk_error *err)
 {
 	host_name(s->own.host);
 	s->own.source = hash_bytes(source, strlen(source));
@@ -128,7 +115,7 @@ run_line(struct shell *s, const char *path, const char *user)
 		return refuse_line(s, fault);
 	if (s->line->kind == LINE_REBOOT)
 		return run_unrecorded(s);
-	if (identify(s, path != nullptr ? path : user, &err))
+	if (shell_identify(s, path != nullptr ? path : user, &err))
 		return shell_fail(s, "nothing was run", &err);
 	return s->line->kind == LINE_DUTY ? keeper_main(s) : call_main(s);
 }
@@ -141,7 +128,7 @@ shell_main(struct cmd *c, char *command)
 		variable != nullptr && variable[0] != '\0' ? variable : nullptr;
 	const char *const source =
 		path != nullptr ? path : "the user's crontab";
-	const char *const user = shell_user();
+	const char *const user = source_user();
 	struct shell s = {.cmd = c,
 			  .command = command,
 			  .minute_ms = clock_wall_ms() / MINUTE_MS * MINUTE_MS};
@@ -150,7 +137,7 @@ shell_main(struct cmd *c, char *command)
 	char *text;
 	int status;
 
-	if (crontab_load(path, &text, &len, &err))
+	if (source_load(path, nullptr, &text, &len, &err))
 		return notice_refuse(
 			c, &(struct notice){.topic = "unreadable"},
 			"%s cannot read %s: %s%s", user, source, err.text,

@@ -16,8 +16,7 @@
 #include "once/store.h"
 #include "records/duty.h"
 
-/* A call stops waiting this long before cron makes the next one: BusyBox skips
- * a line whose last call is still there. */
+/* A job's call stops waiting this long before its time is over. */
 #define SHELL_GAP_MS 1000
 
 /* One call by cron. */
@@ -43,8 +42,9 @@ struct shell_duty {
 /* Returns the exit status. */
 int shell_main(struct cmd *c, char *command);
 
-/* The name of the user who runs this program. */
-const char *shell_user(void);
+/* Set `own` and the keys. `source` tells the crontabs of a host apart. */
+[[nodiscard]] enum rk_code shell_identify(struct shell *s, const char *source,
+					  struct rk_error *err);
 
 [[nodiscard]] enum rk_code shell_get_duty(struct shell *s, struct shell_duty *d,
 					  struct rk_error *err);

@@ -171,6 +171,28 @@ check_readable(const struct once *o, const struct run_record *r,
 	return RK_OK;
 }
 
+/* The command would lack the user, the shell and the variables of a crontab's
+ * job, and its success would hide that job's failure. */
+static enum rk_code
+check_forced(const struct once *o, const struct run_record *r,
+	     struct rk_error *err)
+{
+	char hint[RK_KEY_BYTES + 64];
+
+	if (!o->call.is_forced)
+		return RK_OK;
+	if (r->index == 0)
+		cmd_note(o->cmd, "there was no job %s; this run creates it",
+			 o->name);
+	if (!run_record_is_of_crontab(r))
+		return RK_OK;
+	snprintf(hint, sizeof hint, "run it with raft-once --run-now %s",
+		 o->name);
+	return cmd_error(err, RK_REJECTED, hint,
+			 "%s is a job of a crontab, and takes no other command",
+			 o->name);
+}
+
 /* ---- calls that run nothing ---- */
 
 static int
@@ -288,7 +310,8 @@ explain_not_due(const struct once *o, const struct run_record *r, int status)
 	}
 	if (o->timetable != nullptr &&
 	    o->minute_ms >= o->call.slot_ms + o->timetable->grace_ms)
-		return jobs_refuse_late(o->cmd, o->name, o->call.slot_ms);
+		return jobs_refuse_late(o->cmd, o->name, o->call.slot_ms,
+					"--force");
 	if (is_routine && !notice_is_watched(o->cmd))
 		return status;
 	jobs_describe(r, false, text);
@@ -523,7 +546,9 @@ begin_slot(struct once *o, struct run_record *r, uint64_t now_ms, bool *is_due,
 	/* A forced run takes no slot, and must not make one look missed. */
 	const uint64_t from_ms =
 		call.is_forced ? o->minute_ms + MINUTE_MS : call.slot_ms;
-	const bool is_corrected = slot_plan(r, t, from_ms, now_ms);
+	const bool is_corrected =
+		slot_plan(r, t, from_ms, now_ms) ||
+		(!call.is_forced && slot_advance(r, t, call.slot_ms));
 	const bool takes_slot = !call.is_forced && run_is_old(r, &call);
 	uint64_t first_missed_ms;
 	bool is_lost;
@@ -589,7 +614,8 @@ run(struct once *o, bool *again)
 	int status;
 
 	if (get_time(o, &now_ms, &err) || check_clock(o, now_ms, &err) ||
-	    get_record(o, &r, &err) || check_readable(o, &r, &err))
+	    get_record(o, &r, &err) || check_readable(o, &r, &err) ||
+	    check_forced(o, &r, &err))
 		return fail(o, &err);
 	if (o->call.made_ms == 0 && o->blocked_ms != 0)
 		o->call.made_ms = now_ms - (o->asked_ms - o->blocked_ms);

@@ -182,16 +182,38 @@ slot_plan(struct run_record *r, const struct timetable *t, uint64_t from_ms,
 	return is_same && is_wrong;
 }
 
+static uint64_t
+aligned_ms(const struct run_record *r, const struct timetable *t)
+{
+	uint64_t next_ms, last_ms;
+
+	if (r->due_ms == 0)
+		return 0;
+	next_ms = slot_next_ms(t, r->due_ms - 1);
+	if (next_ms == r->due_ms || next_ms == 0)
+		return next_ms;
+	last_ms = slot_last_ms(t, r->due_ms);
+	return last_ms > r->slot_ms && r->due_ms - last_ms < next_ms - r->due_ms
+		       ? last_ms
+		       : next_ms;
+}
+
 bool
 slot_align(struct run_record *r, const struct timetable *t)
 {
-	const uint64_t due_ms =
-		r->due_ms != 0 ? slot_next_ms(t, r->due_ms - 1) : 0;
+	const uint64_t due_ms = aligned_ms(r, t);
 
 	if (due_ms == r->due_ms)
 		return false;
 	set_due(r, t, due_ms);
 	return true;
+}
+
+bool
+slot_advance(struct run_record *r, const struct timetable *t, uint64_t slot_ms)
+{
+	return r->due_ms > slot_ms && aligned_ms(r, t) <= slot_ms &&
+	       slot_align(r, t);
 }
 
 void

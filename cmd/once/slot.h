@@ -44,9 +44,14 @@ size_t slot_count_calls(const struct timetable *t, uint64_t slot_ms);
 bool slot_plan(struct run_record *r, const struct timetable *t,
 	       uint64_t from_ms, uint64_t now_ms);
 
-/* Move a `due` that is no slot, as from a host in another zone, to the next
- * slot. An earlier slot could repeat a run. False: `due` is a slot. */
+/* Move a `due` that is no slot, as from another zone, to the nearest slot after
+ * the last one taken. So no run is repeated or dropped. False: `due` is a slot.
+ */
 bool slot_align(struct run_record *r, const struct timetable *t);
+
+/* Like slot_align(), but only if that makes the call for `slot_ms` due. */
+bool slot_advance(struct run_record *r, const struct timetable *t,
+		  uint64_t slot_ms);
 
 /* Take a slot that is due. */
 void slot_take(struct run_record *r, const struct timetable *t,

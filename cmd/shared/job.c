@@ -37,6 +37,8 @@ exec_child(char **command, const struct cmd_task *task, const struct cmd_job *j,
 	if (task->errors != 0 && task->merges_output)
 		dup2(task->errors, STDOUT_FILENO);
 	signal(SIGPIPE, SIG_DFL); /* A library may be ignoring it. */
+	if (task->has_session)
+		setsid();
 	if (task->ends_with_program) {
 		prctl(PR_SET_PDEATHSIG, SIGTERM);
 		if (getppid() != parent)

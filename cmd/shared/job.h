@@ -32,6 +32,8 @@ struct cmd_task {
 	bool has_arguments;
 	/* For cmd_job_run_task(): it gets SIGTERM if the program dies. */
 	bool ends_with_program;
+	/* For cmd_job_start_task(): it leads a new session. */
+	bool has_session;
 	/* `NAME=VALUE`, or "". The environment points to these strings, so a
 	 * name must have the same position in all tasks. */
 	char variables[CMD_TASK_VARIABLES][RK_KEY_BYTES + 16];
@@ -52,9 +54,9 @@ int cmd_job_result_status(const struct cmd_result *r);
 /* End the program by the signal that has ended its command. */
 void cmd_job_die_from(int number);
 
-/* Start a command in the program's own process group. The environment points to
- * `task` afterwards. Returns 0 or an errno. `*pid` is the child to wait for,
- * even after an error; or 0. */
+/* Start a command, by default in the program's own process group. The
+ * environment points to `task` afterwards. Returns 0 or an errno. `*pid` is the
+ * child to wait for, even after an error; or 0. */
 int cmd_job_start_task(struct cmd_task *task, char **command, pid_t *pid);
 
 /* Like cmd_job_start_task(), but wait for the command. */

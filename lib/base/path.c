@@ -31,3 +31,12 @@ path_exists(const char *path)
 
 	return stat(path, &st) == 0;
 }
+
+bool
+path_is_same(const char *first, const char *second)
+{
+	struct stat a, b;
+
+	return stat(first, &a) == 0 && stat(second, &b) == 0 &&
+	       a.st_dev == b.st_dev && a.st_ino == b.st_ino;
+}

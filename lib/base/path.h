@@ -23,4 +23,7 @@ struct path path_join(const char *dir, const char *name);
  * honours capabilities such as CAP_DAC_READ_SEARCH. */
 bool path_exists(const char *path);
 
+/* Whether both paths lead to one file. */
+bool path_is_same(const char *first, const char *second);
+
 #endif /* BASE_PATH_H */

@@ -39,8 +39,13 @@ crontab_of() { # HOST...
 	jobs=$(cat)
 	for host; do
 		printf '%s\n' "SHELL=$ONCE" "RAFT_CRONTAB=$PWD/$host.cron" \
-			"* * * * * root $(duty_line)" "$jobs" >"$host.cron"
+			"* * * * * ${AS-root} $(duty_line)" "$jobs" >"$host.cron"
 	done
+}
+
+# Make this user that of all lines, as --run-now cannot pretend to be root.
+as_myself() {
+	AS=$(id -un)
 }
 
 duty_line() {
@@ -67,6 +72,11 @@ begin_call() { # HOST COMMAND
 	echo $! >>waiting
 }
 
+# How mails name the job a, in the first line of crontab_of.
+label_of() { # HOST
+	echo "shop/${AS-root}/a (line 4 of $PWD/$1.cron)"
+}
+
 record() { # JOB
 	curl -fsS "$(url_of 1)/v1/keys/@once/$1"
 }
@@ -89,4 +99,35 @@ expire() { # KEY
 requests() {
 	curl -fsS "$(url_of 1)/metrics" |
 		awk '/^raftkit_http_requests_total/ && !/"\/metrics"/ { sum += $NF } END { print sum + 0 }'
+}
+
+# A command that notes its host; and one that also waits while the file `hold' exists.
+# shellcheck disable=SC2016,SC2034 # The tests give it to the job's shell.
+NOTE='echo $RENAMED_HOST >>runs # job: a'
+# shellcheck disable=SC2016,SC2034
+HELD='echo $RENAMED_HOST >>runs; while [ -e hold ]; do sleep 0.1; done; . ./rest # job: a'
+
+runs_are() { # HOST...
+	[ "$(xargs <runs)" = "$*" ]
+}
+
+is_on_duty() { # HOST
+	[[ $(curl -fsS "$(url_of 1)/v1/keys/@lock/shop/crontab") == "$1 crontab "* ]]
+}
+
+# Have web1 on duty for the jobs of standard input.
+share() {
+	crontab_of web1 web2
+	: >runs
+	: >mail
+	: >rest
+	start
+	prints_nothing keep web1
+}
+
+# The --crontab line of a host that stands by, which waits until second 49. The call must get
+# its replies by then.
+stand_by() { # HOST TIME
+	at "$2:38"
+	keep "$1"
 }

@@ -5,35 +5,6 @@
 load helpers
 load cron
 
-# A command that notes its host; and one that also waits while the file `hold' exists.
-NOTE='echo $RENAMED_HOST >>runs # job: a'
-HELD='echo $RENAMED_HOST >>runs; while [ -e hold ]; do sleep 0.1; done; . ./rest # job: a'
-
-runs_are() { # HOST...
-	[ "$(xargs <runs)" = "$*" ]
-}
-
-is_on_duty() { # HOST
-	[[ $(curl -fsS "$(url_of 1)/v1/keys/@lock/shop/crontab") == "$1 crontab "* ]]
-}
-
-# Have web1 on duty for the jobs of standard input.
-share() {
-	crontab_of web1 web2
-	: >runs
-	: >mail
-	: >rest
-	start
-	prints_nothing keep web1
-}
-
-# The --crontab line of a host that stands by, which waits for the end of the minute. The call
-# must begin in this minute, and get its replies by second 50.
-stand_by() { # HOST TIME
-	at "$2:40"
-	keep "$1"
-}
-
 @test "crontab: the host on duty runs the whole line, and the others wait for that" {
 	local line='seq 50000 | gzip >db.gz && echo $RENAMED_HOST >>runs' other
 	share <<<"30 2 * * * root $line"
@@ -100,14 +71,15 @@ stand_by() { # HOST TIME
 	PATH=$PWD:$PATH LOGNAME=ann on web1 raft-once -c "$NOTE"
 	record_has shop/ann/a 'done web1 *'
 	PATH=$PWD:$PATH LOGNAME=$(id -un) run -0 on web1 raft-once --explain
-	[[ ${lines[1]} == "   3 shop/$(id -un)/a "*'one host 2027-02-01 12:01' ]]
+	[[ ${lines[1]} == "   3 shop/$(id -un)/a "*'one host 2027-02-01 12:01 '"$NOTE" ]]
+	[[ ${lines[2]} == "This host's --crontab line last succeeded at 2027-02-01 12:0"[01]. ]]
 }
 
 @test "crontab: a failure prints one line until the job has succeeded again" {
 	share <<<"* * * * * root $HELD"
 	echo 'exit 3' >rest
 	run -3 call web1 "$HELD"
-	[ "$output" = 'raft-once: shop/root/a failed with status 3' ]
+	[ "$output" = "raft-once: $(label_of web1) failed with status 3" ]
 	prints_nothing call web2 "$HELD"
 	at '01 12:01'
 	run -3 call web1 "$HELD"
@@ -120,7 +92,7 @@ stand_by() { # HOST TIME
 	echo 'kill -9 $$' >rest
 	at '01 12:03'
 	run -137 call web1 "$HELD"
-	[ "$output" = 'raft-once: shop/root/a was ended by signal 9' ]
+	[ "$output" = "raft-once: $(label_of web1) was ended by signal 9" ]
 }
 
 @test "crontab: neither a command nor its output enters the cluster, except with --message" {
@@ -193,14 +165,16 @@ stand_by() { # HOST TIME
 }
 
 @test "crontab: after a forced run, the checks notice again that no cron is running" {
-	share <<<"0 13 * * * root $NOTE"
+	local NOTE='true # job: a'
+	as_myself
+	share <<<"0 13 * * * $AS $NOTE"
 	on web1 raft-once --zone=UTC --cron=@daily single true
 	at '02 13:05'
-	on web1 raft-once --force shop/root/a true
+	on web1 raft-once --run-now "shop/$AS/a" web1.cron
 	on web1 raft-once --force single true
 	on web1 raft-status --work
 	at '02 13:11'
-	run -2 on web1 raft-once --check shop/root/a
+	run -2 on web1 raft-once --check "shop/$AS/a"
 	at '03 00:06'
 	on web1 raft-once --check single
 	at '06 00:00'
@@ -212,7 +186,7 @@ stand_by() { # HOST TIME
 	put_record "shop/ann/$(printf 'a%.0s' {1..238})" 'new - cron=0_12_*_*_*'
 	at '01 13:05'
 	run -0 keep web1
-	[ "$output" = 'raft-once: shop/root/a has missed its run of 13:00' ]
+	[ "${lines[0]}" = "raft-once: $(label_of web1) has missed its run of 13:00" ]
 	[ "$(raft-once --list -J | wc -l)" -eq 1 ]
 }
 
@@ -243,7 +217,7 @@ stand_by() { # HOST TIME
 	expire @once/@running/shop/root/a
 	at '01 12:02'
 	run -0 keep web2
-	[ "$output" = 'raft-once: shop/root/a: web1 began it at 12:00, and was lost; the run is not repeated' ]
+	[ "${lines[0]}" = "raft-once: $(label_of web2): web1 began it at 12:00, and was lost; the run is not repeated" ]
 	prints_nothing keep web2
 	prints_nothing call web2 "$HELD"
 	run -2 on web2 raft-once --check shop/root/a
@@ -276,10 +250,12 @@ stand_by() { # HOST TIME
 
 # Weekdays, three times a day, and monthly: SPEC, the last run or '', and the one that is missed.
 @test "crontab: the first missed run is reported after five minutes, once, and none before" {
+	local NOTE='true # job: a'
+	as_myself
 	local spec last missed
 	while IFS='|' read -r spec last missed; do
 		at '01 06:00'
-		share <<<"$spec root $NOTE"
+		share <<<"$spec $AS $NOTE"
 		if [ "$last" ]; then
 			at "$last"
 			call web1 "$NOTE"
@@ -288,20 +264,21 @@ stand_by() { # HOST TIME
 		prints_nothing keep web1
 		at "${missed%?}4"
 		prints_nothing keep web1
-		on web2 raft-once --check shop/root/a
+		on web2 raft-once --check "shop/$AS/a"
 		on web2 raft-status --work --plugin
 		at "${missed%?}5"
 		run -0 keep web1
-		[ "$output" = "raft-once: shop/root/a has missed its run of ${missed#* }" ]
-		run -2 on web2 raft-once --check shop/root/a
-		[[ $output == "RAFT CRITICAL - shop/root/a: overdue: "*"the run of ${missed#* } was missed"* ]]
+		[ "${lines[0]}" = "raft-once: $(label_of web1) has missed its run of ${missed#* }" ]
+		[ "${lines[1]}" = "  to make up for that: raft-once --run-now shop/$AS/a" ]
+		run -2 on web2 raft-once --check "shop/$AS/a"
+		[[ $output == "RAFT CRITICAL - shop/$AS/a: overdue: "*"the run of ${missed#* } was missed"* ]]
 		run -1 on web2 raft-status --work
-		[[ $output == *'it has missed a run that was due 5m'*'raft-once --force shop/root/a'* ]]
+		[[ $output == *'it has missed a run that was due 5m'*"raft-once --run-now shop/$AS/a"* ]]
 		at "${missed%?}6"
 		prints_nothing keep web1
-		on web2 raft-once --force shop/root/a -c true
+		on web1 raft-once --run-now "shop/$AS/a" web1.cron
 		prints_nothing keep web1
-		on web2 raft-once --check shop/root/a
+		on web2 raft-once --check "shop/$AS/a"
 		raft-cluster down
 		rm -r "$RAFT_CLUSTER_DIR"
 	done <<-end
@@ -318,7 +295,7 @@ stand_by() { # HOST TIME
 	at '01 12:03'
 	prints_nothing call web1 "$NOTE"
 	run -0 keep web1
-	[ "$output" = 'raft-once: shop/root/a has missed runs from 12:01 to 12:02' ]
+	[ "${lines[0]}" = "raft-once: $(label_of web1) has missed runs from 12:01 to 12:02" ]
 	curl -fsS "$(url_of 1)/v1/work" | holds '.jobs[0].missed == "2027-02-01T12:02:00.000Z"'
 }
 
@@ -358,39 +335,40 @@ stand_by() { # HOST TIME
 }
 
 @test "crontab: a pause skips runs, also of a new line, misses none, and ends" {
-	share <<<"0 * * * * root $NOTE"
+	as_myself
+	share <<<"0 * * * * $AS $NOTE"
 	run -0 on web2 raft-once --pause=90m shop
 	[ "$output" = 'raft-once: 1 job is paused until 13:30' ]
 	call web1 "$NOTE"
 	crontab_of web1 <<-end
-		0 * * * * root $NOTE
-		0 * * * * root echo b >>runs # job: b
-		0 * * * * root echo c >>runs # job: c
+		0 * * * * $AS $NOTE
+		0 * * * * $AS echo b >>$PWD/runs # job: b
+		0 * * * * $AS echo c >>runs # job: c
 	end
 	at '01 13:00'
-	call web1 'echo b >>runs # job: b'
+	call web1 "echo b >>$PWD/runs # job: b"
 	keep web1
 	call web1 'echo c >>runs # job: c'
 	at '01 13:06'
 	prints_nothing keep web1
 	runs_are
-	on web2 raft-status --work | grep 'shop/root/c .*new, paused'
-	on web2 raft-once --list | grep '^shop/root/b .* 0 \* \* \* \* *paused until 2027-02-01 13:30$'
-	on web2 raft-once -q --pause=1d shop/root/b
-	on web2 raft-once -q --pause=1d shop/root/c
-	on web2 raft-once --resume shop/root/c
+	on web2 raft-status --work | grep "shop/$AS/c .*new, paused"
+	on web2 raft-once --list | grep "^shop/$AS/b .* 0 \* \* \* \* *paused until 2027-02-01 13:30$"
+	on web2 raft-once -q --pause=1d "shop/$AS/b"
+	on web2 raft-once -q --pause=1d "shop/$AS/c"
+	on web2 raft-once --resume "shop/$AS/c"
 	at '01 14:00'
 	call web1 "$NOTE"
-	call web1 'echo b >>runs # job: b'
+	call web1 "echo b >>$PWD/runs # job: b"
 	call web1 'echo c >>runs # job: c'
-	on web2 raft-once --force shop/root/b -c 'echo forced >>runs'
-	runs_are web1 c forced
+	on web2 raft-once --run-now --force "shop/$AS/b" web1.cron
+	runs_are web1 c b
 	prints_nothing keep web1
 	on web2 raft-once -q --pause=10m shop
 	run -0 on web2 raft-once --resume shop
 	[ "$output" = 'raft-once: 1 job keeps its own pause; see raft-once --list' ]
-	record_has shop/root/b 'done web2 * paused=2027-02-02T13:06*'
-	fails record_has shop/root/c '* paused=*'
+	record_has "shop/$AS/b" 'done web2 * paused=2027-02-02T13:06*'
+	fails record_has "shop/$AS/c" '* paused=*'
 	run -3 raft-once --pause=1h other
 	raft-once --every=1d periodic true
 	run -7 raft-once --pause=1h periodic
@@ -422,7 +400,7 @@ stand_by() { # HOST TIME
 	run -125 call web1 "$NOTE"
 	[ -z "$output" ]
 	run -125 script -qec "RAFT_CRONTAB=web1.cron LOGNAME=root raft-once -c ${NOTE@Q}" /dev/null
-	[[ $output == *'the cluster does not answer; the run of shop/root/a at '*' was not made on this host'* ]]
+	[[ $output == *'the cluster does not answer; the run of shop/root/a (line 4 of web1.cron) at '*' was not made on this host'* ]]
 }
 
 @test "crontab: the --crontab line mails an outage when it begins, and then hourly" {
@@ -477,7 +455,7 @@ stand_by() { # HOST TIME
 	crontab_of web2 <<<"0 12 * * * root $NOTE"
 	expire @lock/shop/crontab
 	run -0 keep web2
-	[[ $output == *'shop/root/a was due at a time that does not follow from its schedule'* ]]
+	[[ $output == *"$(label_of web2) was due at a time that does not follow from its schedule"* ]]
 	at '01 15:00'
 	prints_nothing call web2 "$NOTE"
 	prints_nothing keep web2
@@ -516,7 +494,7 @@ mails_once() { # TEXT COMMAND...
 
 @test "crontab: a call that cannot be served runs nothing, and mails at most hourly" {
 	share <<<"0 9 * * * root $NOTE"
-	mails_once 'shop/root/a: called at 12:00, but the last scheduled time was 09:00' call web1 "$NOTE"
+	mails_once "$(label_of web1): called at 12:00, but the last scheduled time was 09:00" call web1 "$NOTE"
 	prints_nothing call web2 "$NOTE"
 	mails_once "this line is not in $PWD/web1.cron" call web1 'echo other >>runs'
 	AS=ann mails_once 'with the user ann' call web1 "$NOTE"
@@ -548,16 +526,16 @@ mails_once() { # TEXT COMMAND...
 		RAFT_CRONTAB=/etc/cron.d/shop
 		* * * * * $me $(duty_line)
 		15 3 * * * $me rsync a b # job: upload
-		0 0 30 2 * $me true # job: never
+		0 0 29 2 * $me true # job: leap
 		@reboot $me warm
 	end
 	run -0 --separate-stderr on web1 raft-once --explain shop
 	diff - <(tr -s ' ' <<<"$output") <<-end
-		LINE JOB RUNS ON NEXT
-		 1 - every host 2027-02-01 12:17
-		 5 shop/$me/upload one host 2027-02-02 03:15
-		 6 shop/$me/never one host never
-		 7 - every host at boot
+		LINE JOB RUNS ON NEXT COMMAND
+		 1 - every host 2027-02-01 12:17 find /var/tmp/shop -delete
+		 5 shop/$me/upload one host 2027-02-02 03:15 rsync a b # job: upload
+		 6 shop/$me/leap one host 2028-02-29 00:00 true # job: leap
+		 7 - every host at boot warm
 	end
 	[[ $stderr == *"the users' access to it was not checked" ]]
 	printf '%s\n' "@daily $me warm" '@daily no-such-user true' MAILTO=ops "@daily $me true" >>shop

@@ -67,8 +67,11 @@ say_age(struct problem_text *t, uint64_t since_ms)
 {
 	char text[AGE_TEXT_BYTES];
 
-	bytes_append_text(&t->text,
-			  age_format(age_ms(since_ms, t->now_ms), text));
+	bytes_append_text(
+		&t->text,
+		age_is_future(since_ms, t->now_ms)
+			? "an unknown time (a clock is or was wrong)"
+			: age_format(age_ms(since_ms, t->now_ms), text));
 }
 
 /* Add a command: `program`, and then `argument` as one word unless it is null.
@@ -149,8 +152,9 @@ describe_job(struct problem_text *t, const struct job_facts *j,
 						     : "was abandoned");
 	} else if (judge_is_from_future(j, t->now_ms)) {
 		bytes_append_text(&t->text, "its record is from the future");
-	} else if (kind == FINDING_OVERDUE && run->cron[0] != '\0' &&
-		   run->due_ms != 0) {
+	} else if (j->is_never_due) {
+		bytes_append_text(&t->text, RUN_NEVER_DUE);
+	} else if (kind == FINDING_OVERDUE && run_record_has_missed(run)) {
 		bytes_append_text(&t->text,
 				  "it has missed a run that was due ");
 		say_age(t, run->due_ms);
@@ -194,6 +198,11 @@ advise_on_job(struct problem_text *t, const struct job_facts *j,
 		       removal, t->name);
 		return;
 	}
+	if (j->is_never_due && t->finding->kind == FINDING_OVERDUE) {
+		advise(t, "to see why, add its crontab's file to",
+		       "raft-once --explain", nullptr);
+		return;
+	}
 	if (judge_is_running(j) && t->finding->kind != FINDING_FAILED) {
 		advise(t,
 		       "if it needs that long, give it a longer --grace; to "
@@ -207,7 +216,13 @@ advise_on_job(struct problem_text *t, const struct job_facts *j,
 			 "see its runs"
 		       : "to see its runs",
 	       "raft-dump -k", key);
-	if (needs_force && !judge_is_running(j))
+	if (needs_force && !judge_is_running(j) &&
+	    run_record_is_of_crontab(run))
+		advise(t,
+		       is_late ? "to make up the run, on the host on duty"
+			       : "to run it again now, on the host on duty",
+		       "raft-once --run-now", t->name);
+	else if (needs_force && !judge_is_running(j))
 		advise(t,
 		       is_late ? "to make up the run, add its command to"
 			       : "to run it again now, add its command to",

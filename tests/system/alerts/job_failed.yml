@@ -25,8 +25,8 @@ tests:
                 Run raft-status --work: it shows the host, the time and the exit status.
                 The job's output is in cron's mail or the journal of that host; with
                 raft-once --message, the status would show its last lines. Correct
-                the cause, then run the job with raft-once --force, which also repeats a
-                run that has succeeded. Delete a job that is no longer needed with
+                the cause, then run the job with raft-once --run-now, or a single command
+                with --force. Delete a job that is no longer needed with
                 raft-once --remove; a further call would run it anew.
 
   - name: a job has not run
@@ -48,8 +48,8 @@ tests:
               description: >-
                 Run raft-status --work: it shows when the job was due. Check that cron runs
                 on the hosts, and look for raft-once in their syslog. Make up the run with
-                raft-once --force, or delete a job that is no longer needed with
-                raft-once --remove.
+                raft-once --run-now, or for a single command with --force. Delete a job
+                that is no longer needed with raft-once --remove.
 
   - name: the job was repaired, and the file of h2 is old
     interval: 1m

@@ -23,6 +23,6 @@ load site
 		DUTY=''
 		pass 7
 		[ "$(cut -d ' ' -f 1,7 mnt/runs | xargs)" = "host1 long $DUTY next" ]
-		mails_are <<<"^$DUTY: raft-once: shop/root/long: host1 began it at 12:00, and was lost; [a-z ]*\$"
+		mails_are <<<"^$DUTY: raft-once: shop/root/long .line 6 of /etc/cron.d/shop.: host1 began it at 12:00, and was lost; .*--run-now shop/root/long\$"
 	end
 }

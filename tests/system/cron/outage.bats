@@ -24,7 +24,7 @@ load site
 		SLOW=long pass 57
 		[ "$(cut -d ' ' -f 7 mnt/runs | xargs)" = 'delayed began failing' ]
 		printf '%s\n' 'host1: .*does not answer' 'host2: .*does not answer' 'host3: .*does not answer' \
-			"$DUTY: raft-once: shop/root/failing failed with status 3\$" | mails_are
+			"$DUTY: raft-once: shop/root/failing .line [0-9]+ of /etc/cron.d/shop. failed with status 3\$" | mails_are
 		rm mnt/mail/*
 
 		members stop
@@ -39,7 +39,7 @@ load site
 		on host1 'until raft-once --check shop/root/long; do sleep 0.2; done'
 		pass 70
 		printf '%s\n' 'host1: .*does not answer' 'host2: .*does not answer' 'host3: .*does not answer' \
-			"$DUTY: .*rarely has missed runs from 13:00 to 13:50.*often has missed runs from 13:00 to 13:58" |
+			"$DUTY: .*rarely .* has missed runs from 13:00 to 13:50.*often .* has missed runs from 13:00 to 13:58" |
 			mails_are
 		# No later run has overtaken that of 13:59, so it was made late.
 		[ "$(cut -d ' ' -f 7 mnt/runs | xargs)" = 'delayed began failing often' ]

@@ -82,7 +82,7 @@ late=2020-01-02T04:00:00.000Z"
 	wait_for is_true 'document.title.startsWith("(4) ")'
 	wait_for is_true '!document.querySelector("#locks")'
 	matches '#to-do' 'Job sync-ldap failed at [-0-9 :]+ on .*, with status 7'
-	shows '#to-do' 'its host web3 was lost'
+	shows '#to-do' 'on web3, which has failed or lost contact'
 	shows '#to-do' 'Job report is overdue: it was due at 2020-01-02 03:00.'
 	shows '#to-do' 'raft-each --failed -g mailers'
 	shows '#queues' 'mailers 1 1 none' # It has not waited long.

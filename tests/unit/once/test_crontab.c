@@ -86,6 +86,7 @@ line_is_found_in_the_form_of_each_cron(void **state)
 	/* The text; then what Debian's cron, cronie and BusyBox pass. */
 	static const char *const rows[][4] = {
 		{"a  b ", "a  b ", "a  b ", "a  b"},
+		{"a", "  \ta", "a", "a"},
 		{"date +\\%F", "date +%F", "date +%F", "date +\\%F"},
 		{"mail%Hi%", "mail", "mail", "mail%Hi%"},
 		{"a \\\\n \\n", "a \\n \\n", "a \\\\n \\n", "a \\\\n \\n"},
@@ -217,6 +218,21 @@ fault_names_its_line_and_reaches_no_further_than_needed(void **state)
 		 "commands"},
 		{HEAD "CRON_TZ=UTC\n@daily root a\n", FAULT_FILE,
 		 "line 3: CRON_TZ needs --zone"},
+		{HEAD "@daily root -n a\n", FAULT_LINE,
+		 "line 3: options before the command"},
+		{HEAD "0 0 * * mon-sun root a\n", FAULT_REMARK,
+		 "line 3: a range that runs backwards"},
+		{HEAD "0 5,22-2 * * * root a\n", FAULT_REMARK,
+		 "line 3: a range that runs backwards"},
+		{HEAD "0 0 30 2 * root a\n", FAULT_REMARK,
+		 "line 3: no time matches"},
+		{HEAD "RANDOM_DELAY=30\n@daily root a\n", FAULT_REMARK,
+		 "line 4: with its RANDOM_DELAY"},
+		{"SHELL=raft-once\n* * * * * root raft-once --crontab a "
+		 "--zone=UTC\n"
+		 "CRON_TZ=UTC\n@daily root a\nCRON_TZ=Asia/Tokyo\n@daily root "
+		 "b\n",
+		 FAULT_REMARK, "line 6: its CRON_TZ must be"},
 		{HEAD HEAD, FAULT_FILE,
 		 "line 4: it is a second --crontab line"},
 		{"\xef\xbb\xbf"

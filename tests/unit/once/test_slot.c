@@ -205,6 +205,21 @@ host_in_another_zone_repeats_no_run(void **state)
 }
 
 static void
+zone_further_east_drops_no_run(void **state)
+{
+	const struct timetable *const t = timetable("30 2 * * *", nullptr);
+	struct run_record r = ran(t, "01 02:30"), called = r;
+
+	(void)state;
+	zone_enter("Europe/Berlin");
+	assert_true(slot_align(&r, t));
+	assert_int_equal(r.due_ms, at("02 01:30"));
+	assert_false(slot_advance(&called, t, at("01 01:30")));
+	assert_true(slot_advance(&called, t, at("02 01:30")));
+	assert_int_equal(called.due_ms, at("02 01:30"));
+}
+
+static void
 miss_is_reported_after_the_grace_and_then_hourly(void **state)
 {
 	/* A minute, and the slot that it reports. */
@@ -287,6 +302,7 @@ main(void)
 		cmocka_unit_test(job_that_had_a_period_does_not_repeat_its_run),
 		cmocka_unit_test(times_from_a_wrong_clock_are_corrected),
 		cmocka_unit_test(host_in_another_zone_repeats_no_run),
+		cmocka_unit_test(zone_further_east_drops_no_run),
 		cmocka_unit_test(
 			miss_is_reported_after_the_grace_and_then_hourly),
 		cmocka_unit_test(miss_is_reported_once_whoever_sees_it_first),

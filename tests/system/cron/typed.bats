@@ -1,0 +1,56 @@
+#!/usr/bin/env bats
+# If --explain names no fault, a crontab that typed.py has written runs as under plain cron.
+
+load site
+
+@test "cron: each line that --explain accepts has the runs, environment, input and session of plain cron" {
+	export SEED=${SEED:-$RANDOM}
+	echo "# seed $SEED" >&3
+	with_cron <<-'end'
+		site_begin '2027-02-01 11:59'
+		mkdir -p mnt/typed/{shared,plain,said}
+		mkdir -m 777 mnt/typed/seen
+		install /dev/stdin mnt/typed/look <<-'script'
+			#!/bin/bash
+			given=$(</proc/$$/environ /usr/bin/tr '\0' '\n') PATH=/usr/bin:/bin
+			read -ra stat </proc/$$/stat
+			{
+				printf '%s\n' "$@"; date -u +%R; id; pwd; umask; od -c
+				grep -v '^SKEWED_DAYS=' <<<"$given" | sort
+				echo "leader: $((stat[5] == $$)), or its parent: $((stat[5] == PPID)); group: $((stat[4] == stat[5]))"
+				[ "${stat[5]}" = $$ ] || cat "/proc/$PPID/comm"
+			} >"$(mktemp "/mnt/typed/seen/$(hostname).XXXXXX")"
+		script
+		cp "$HERE/../cron/typed.py" mnt
+		on host1 "/usr/bin/python3 /mnt/typed.py write $SEED /mnt/typed"
+		on host1 "raft-setup invite backup | raft-setup client --user=backup -"
+		on host1 'for file in /mnt/typed/shared/*; do
+			raft-once --explain "$file" 2>"/mnt/typed/said/${file##*/}" >/dev/null || true; done'
+		share </dev/null
+		on host1 'install -m 644 /mnt/typed/shared/* /etc/cron.d'
+		on client 'install -m 644 /mnt/typed/plain/* /etc/cron.d'
+		start_cron client host1
+		pass 4
+		/usr/bin/python3 mnt/typed.py judge mnt/typed host1
+		on host1 'for file in /etc/cron.d/typed*; do
+			[ -s "/mnt/typed/said/${file##*/}" ] || raft-once --explain "$file" >/dev/null || exit; done'
+	end
+}
+
+@test "cron: root runs another user's job by hand, with what cron gives it" {
+	with_cron <<-'end'
+		site_begin '2027-02-01 11:59'
+		admit backup
+		mkdir -m 777 mnt/seen
+		share <<-'jobs'
+			SKEWED_DAYS=/mnt/clock.shared
+			0 12 * * * backup { env | grep -vE '^(LD_PRELOAD|SKEWED_DAYS|TMPDIR)=' | sort; id; pwd; umask; od -c; ls /proc/self/fd; } >/mnt/seen/last # job: a%a\\b%c \% \\%
+		jobs
+		start_cron host1
+		pass 1
+		mv mnt/seen/{last,cron}
+		at_second 30 on host1 'raft-once --run-now shop/backup/a 9</etc/passwd'
+		diff mnt/seen/{cron,last}
+		on host1 'runuser -u www-data -- raft-once --run-now shop/backup/a 2>&1 | grep "a job of the user backup"'
+	end
+}
