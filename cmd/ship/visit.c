@@ -127,7 +127,7 @@ visit_init(struct search *s)
 }
 
 /* Whether a log without a state has been compressed or removed since the search
- * found its FILE. The next search judges what is left of it. */
+ * found its FILE. */
 static bool
 has_vanished(const struct log *l, const struct answer *live)
 {
@@ -166,6 +166,10 @@ visit(struct search *s, struct log *l,
 			return postpone(l);
 		l->is_obsolete =
 			live.role.kind != ROLE_LIVE || has_vanished(l, &live);
+		/* What is left may belong to another log of its directory. */
+		if (has_vanished(l, &live) && !logfile_lacks_directory(l->path))
+			search_if_before(s,
+					 logfile_directory_changed_ns(l->path));
 		/* A dangling link may lead to another log after a rotation. */
 		if (l->is_obsolete || live.type == TYPE_DANGLING)
 			return RK_OK;

@@ -303,3 +303,26 @@ count_calls() { # ARG...
 	raft-cluster restart 1
 	wait_for grep 'missing: .*/web/0.log' said
 }
+
+@test "search: a new log's first archive comes first, if it is compressed just after the search" {
+	local tracer shipper
+	needs_strace
+	mkdir -p log/{first,new,z}
+	echo x >log/first/app.log
+	many -q "$PWD/log/*/*.log"
+	echo y >log/new/app.log
+	seq 3 >log/z/app-1.log
+	: >log/z/app.log
+	# The first state that is saved is that of log/new.
+	ASAN_OPTIONS=${ASAN_OPTIONS-}:detect_leaks=0 strace -o calls -e trace=/^rename -e inject=/^rename:signal=STOP:when=1 \
+		raft-ship -q --many -k host --state=state "$PWD/log/*/*.log" 3>&- &
+	tracer=$!
+	wait_for grep -qs 'stopped by SIGSTOP' calls
+	shipper=$(pgrep -P "$tracer")
+	gzip log/z/app-1.log
+	seq 4 6 >log/z/app.log
+	kill -CONT "$shipper"
+	wait "$tracer"
+	many -q "$PWD/log/*/*.log"
+	[ "$(raft-dump -k "host$PWD/log/z/*" --raw | xargs)" = '1 2 3 4 5 6' ]
+}
