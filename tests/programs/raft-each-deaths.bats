@@ -293,3 +293,23 @@ lease_stays() {
 	kill_run 1
 	[ "$(RAFT_TLS=$RAFT_TLS/web each --drain --no-newline -- cat)" = a ]
 }
+
+@test "deaths: a FIFO that was deleted is made again, once no command has the old one" {
+	local fifo first
+	start_worker --ttl=1h --no-newline -- sh -c 'echo >>began; while [ ! -e go ]; do sleep 0.1; done'
+	first=$worker
+	add a
+	wait_for test -s began
+	wait_for has_fifos 1
+	fifo=$(fifos)
+	rm "$fifo"
+	wait_for test -p "${fifo/raftkit-/raftkit-new-}"
+	sleep 3 # The worker looks again.
+	[ ! -e "$fifo" ]
+	touch go
+	wait_for test -p "$fifo"
+	start_holder
+	wait_for has_workers 2
+	kill -KILL "$first"
+	wait_for has_workers 1
+}

@@ -18,6 +18,7 @@
 #include "base/clock.h"
 #include "base/hash.h"
 #include "base/limits.h"
+#include "base/path.h"
 #include "base/prng.h"
 
 /* Then come a hash of the cluster and the group, a number for the process, the
@@ -210,21 +211,6 @@ end_lease(const struct life *l, size_t i, struct rk_client *client)
 	       (unlink(path) == 0 || errno == ENOENT);
 }
 
-void
-life_serve(struct life *l, struct rk_client *client)
-{
-	char wakeups[256];
-	size_t i = 1;
-
-	(void)!read(life_fd(l), wakeups, sizeof wakeups);
-	while (i < LIFE_POLLS && !has_died(l->polls[i].fd))
-		i++;
-	if (i == LIFE_POLLS || end_lease(l, i, client))
-		watch_next(l);
-	else
-		close_from(l, 1);
-}
-
 /* ---- a worker's own FIFO ---- */
 
 /* Remove the FIFOs of any group whose leases have run out long ago. */
@@ -281,23 +267,98 @@ set_names(struct life *l, const char *cluster, const struct lock_grant *lease)
 			process_number(), name, lease->fence) < LIFE_PATH_BYTES;
 }
 
-/* Returns the descriptor, or -1. */
-static int
-make_fifo(const char *path)
+static struct path
+early_path(const struct life *l)
 {
-	char early[sizeof EARLY_PREFIX + LIFE_PATH_BYTES];
+	return path_printf(EARLY_PREFIX "%s", l->paths[0] + strlen(PREFIX));
+}
+
+/* Make a FIFO with the early name. Returns the descriptor, or -1. */
+static int
+make_fifo(const struct life *l)
+{
+	const struct path early = early_path(l);
 	int fd;
 
-	snprintf(early, sizeof early, EARLY_PREFIX "%s", path + strlen(PREFIX));
-	if (mkfifo(early, MODE) < 0)
+	if (mkfifo(early.text, MODE) < 0)
 		return -1;
-	fd = open_fifo(early, O_RDWR);
-	if (fd >= 0 && rename(early, path) == 0)
-		return fd;
-	unlink(early);
-	if (fd >= 0)
-		close(fd);
-	return -1;
+	fd = open_fifo(early.text, O_RDWR);
+	if (fd < 0)
+		unlink(early.text);
+	return fd;
+}
+
+/* Give the FIFO its name in the ring. */
+static void
+publish(const struct life *l)
+{
+	if (rename(early_path(l).text, l->paths[0]) == 0)
+		wake_watchers(l);
+	else
+		unlink(early_path(l).text);
+}
+
+static bool
+is_deleted(int fd)
+{
+	struct stat s;
+
+	return fstat(fd, &s) == 0 && s.st_nlink == 0;
+}
+
+/* Put a new FIFO in the place of the worker's descriptor, which others may be
+ * using. Returns a reader of the old FIFO, or -1. */
+static int
+replace_fifo(const struct life *l)
+{
+	const int old = open(path_printf("/proc/self/fd/%d", life_fd(l)).text,
+			     O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	const int fresh = old >= 0 ? make_fifo(l) : -1;
+	struct stat s;
+
+	if (fresh < 0) {
+		if (old >= 0)
+			close(old);
+		return -1;
+	}
+	dup3(fresh, life_fd(l), O_CLOEXEC);
+	close(fresh);
+	if (fstat(old, &s) == 0)
+		fchmod(life_fd(l), s.st_mode & (MODE | KEEPS_LEASE));
+	return old;
+}
+
+/* Replace a FIFO that was deleted, as by systemd-logind at a logout. The new
+ * one proves nothing about the processes that have the old one, so it gets its
+ * name only when those have ended. */
+static void
+restore_fifo(struct life *l)
+{
+	struct pollfd old = {.fd = l->old_fd};
+
+	if (old.fd < 0 && is_deleted(life_fd(l)))
+		l->old_fd = old.fd = replace_fifo(l);
+	if (old.fd < 0 || poll(&old, 1, 0) != 1)
+		return;
+	close(old.fd);
+	l->old_fd = -1;
+	publish(l);
+}
+
+void
+life_serve(struct life *l, struct rk_client *client)
+{
+	char wakeups[256];
+	size_t i = 1;
+
+	(void)!read(life_fd(l), wakeups, sizeof wakeups);
+	restore_fifo(l);
+	while (i < LIFE_POLLS && !has_died(l->polls[i].fd))
+		i++;
+	if (i == LIFE_POLLS || end_lease(l, i, client))
+		watch_next(l);
+	else
+		close_from(l, 1);
 }
 
 void
@@ -306,6 +367,7 @@ life_init(struct life *l)
 	for (size_t i = 0; i < LIFE_POLLS; i++)
 		l->polls[i] = (struct pollfd){.fd = -1};
 	l->polls[0].events = POLLIN;
+	l->old_fd = -1;
 }
 
 void
@@ -315,18 +377,21 @@ life_begin(struct life *l, const char *cluster, const struct lock_grant *lease)
 		return;
 	remove_leftovers();
 	l->keeps_lease = false;
-	l->polls[0].fd = make_fifo(l->paths[0]);
+	l->polls[0].fd = make_fifo(l);
 	if (life_fd(l) < 0)
 		return;
-	wake_watchers(l);
+	publish(l);
 	watch_next(l);
 }
 
 void
 life_touch(const struct life *l)
 {
-	if (life_fd(l) >= 0)
-		futimens(life_fd(l), nullptr);
+	if (life_fd(l) < 0)
+		return;
+	futimens(life_fd(l), nullptr);
+	if (l->old_fd >= 0 || is_deleted(life_fd(l)))
+		(void)!write(life_fd(l), "", 1);
 }
 
 void
@@ -347,9 +412,12 @@ void
 life_end(struct life *l, bool is_own)
 {
 	if (is_own && life_fd(l) >= 0) {
-		unlink(l->paths[0]);
+		unlink(l->old_fd >= 0 ? early_path(l).text : l->paths[0]);
 		/* A child may keep the FIFO open, so there may be no hangup. */
 		wake_watchers(l);
 	}
+	if (l->old_fd >= 0)
+		close(l->old_fd);
+	l->old_fd = -1;
 	close_from(l, 0);
 }

@@ -41,6 +41,9 @@ struct life {
 	char paths[LIFE_POLLS][LIFE_PATH_BYTES];
 	char folder[RK_KEY_BYTES + 1]; /* Of the group's leases. */
 	bool keeps_lease;              /* See life_keep_lease(). */
+	/* A reader of the worker's deleted FIFO, while that has writers; or -1.
+	 */
+	_Atomic int old_fd;
 };
 
 void life_init(struct life *l);
@@ -52,8 +55,9 @@ void life_begin(struct life *l, const char *cluster,
 /* Call this when one of `polls` has an event. It makes at most one request. */
 void life_serve(struct life *l, struct rk_client *client);
 
-/* Keep others from taking the FIFO for a leftover as soon as the worker dies.
- * Any thread may call this. */
+/* Keep others from taking the FIFO for a leftover as soon as the worker dies,
+ * and have life_serve() replace a FIFO that was deleted. Any thread may call
+ * this. */
 void life_touch(const struct life *l);
 
 /* Set whether the lease is to run out even if the worker is proven dead. */
