@@ -336,3 +336,10 @@ dead() { # ID
 	run ! kill -0 "$command"
 	prints_nothing ls -A "$TMPDIR"
 }
+
+@test "raft-cluster: options may follow WHO" {
+	cluster_start 1
+	env -u RAFT_CLUSTER_DIR raft-cluster kill leader -d "$RAFT_CLUSTER_DIR"
+	env -u RAFT_CLUSTER_DIR raft-cluster restart 1 --dir="$RAFT_CLUSTER_DIR"
+	raft-append x
+}
