@@ -3,13 +3,18 @@
 #include "each/track.h"
 
 #include <inttypes.h>
+#include <signal.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/timestamp.h"
 #include "each/failed.h"
 
 /* A long table is printed in parts of so many rows. */
 #define PART_ROWS 10000
+
+/* The states before RK_STATE_CANCELLED: unfinished, or failed. */
+#define LIVE_STATES ((1U << RK_STATE_CANCELLED) - 1)
 
 /* ---- --list ---- */
 
@@ -34,14 +39,30 @@ print_row(void *user, const struct rk_job_status *job)
 	return true;
 }
 
+static void
+note_cancelled(const struct cmd *c, struct rk_client *client, const char *group)
+{
+	const struct rk_jobs which = {.states = 1U << RK_STATE_CANCELLED};
+	struct rk_error ignored;
+	uint64_t count;
+
+	if (rk_group_jobs(client, group, &which, &count, &ignored) == RK_OK &&
+	    count > 0)
+		cmd_note(c, "%" PRIu64 " cancelled job%s left out; see --all",
+			 count, count == 1 ? " is" : "s are");
+}
+
 int
 track_list(const struct cmd *c, const char *group, const rk_index *jobs,
-	   size_t count)
+	   size_t count, bool has_all)
 {
+	const bool omits_cancelled = count == 0 && !has_all;
 	struct rk_client *client = cmd_client(c);
 	struct table table = {.is_json = c->json};
 	const struct rk_jobs which = {.indexes = jobs,
 				      .count = count,
+				      .states =
+					      omits_cancelled ? LIVE_STATES : 0,
 				      .job = print_row,
 				      .user = &table};
 	struct rk_error err;
@@ -49,6 +70,9 @@ track_list(const struct cmd *c, const char *group, const rk_index *jobs,
 		rk_group_jobs(client, group, &which, nullptr, &err);
 
 	table_flush(&table);
+	cmd_flush();
+	if (!rc && omits_cancelled && !c->quiet)
+		note_cancelled(c, client, group);
 	rk_client_close(client);
 	return cmd_finish(c, !rc ? 0 : cmd_fail(c, &err));
 }
@@ -85,6 +109,18 @@ note_ending(void *user, const struct rk_job_status *job)
 	return true;
 }
 
+/* A user may take -t for a limit on the wait, so say when it has passed. */
+static void
+note_overtime(int number)
+{
+	static const char text[] =
+		"raft-each: --timeout limits only each request; to limit the "
+		"wait, use timeout(1)\n";
+
+	(void)number;
+	(void)!write(STDERR_FILENO, text, sizeof text - 1);
+}
+
 int
 track_await(const struct cmd *c, const char *group, const rk_index *jobs,
 	    size_t count)
@@ -99,6 +135,10 @@ track_await(const struct cmd *c, const char *group, const rk_index *jobs,
 	struct rk_error err;
 	enum rk_code rc;
 
+	if (c->has_timeout && c->client.timeout_ms != 0 && !c->quiet) {
+		signal(SIGALRM, note_overtime);
+		alarm((unsigned)(c->client.timeout_ms / 1000 + 1));
+	}
 	rc = rk_group_jobs(client, group, &which, nullptr, &err);
 	rk_client_close(client);
 	if (rc)

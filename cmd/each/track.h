@@ -8,9 +8,10 @@
 #include "raftkit_worker.h"
 #include "shared/cmd.h"
 
-/* If `count` is 0, list all jobs that are not done. */
+/* If `count` is 0, list all jobs that are not done; the cancelled ones only
+ * with `has_all`. */
 int track_list(const struct cmd *c, const char *group, const rk_index *jobs,
-	       size_t count);
+	       size_t count, bool has_all);
 int track_await(const struct cmd *c, const char *group, const rk_index *jobs,
 		size_t count);
 

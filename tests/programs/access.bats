@@ -454,7 +454,7 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 	gets 403 part "$at?count"
 	gets 403 part "$at?do=cancel&index=$other" -X POST
 	raft-each --tls="$RAFT_TLS/owner" -g senders --cancel "$other"
-	[ "$(raft-each -g senders --list -J | jq -r .state | paste -sd,)" = failed,cancelled,cancelled ]
+	[ "$(raft-each -g senders --list --all -J | jq -r .state | paste -sd,)" = failed,cancelled,cancelled ]
 
 	# Neither new keys nor a removal give the jobs of the old keys away.
 	raft-each -g senders -k mail/a --new-key --drain --no-newline -- true

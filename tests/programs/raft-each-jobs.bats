@@ -14,7 +14,8 @@ begin() { # COUNT
 }
 
 listed_as() { # JQ-FILTER [INDEX...]
-	raft-each -g g --list -J "${@:2}" | jq -r "$1" | paste -sd,
+	local which=("${@:2}")
+	raft-each -g g --list -J "${which[@]:---all}" | jq -r "$1" | paste -sd,
 }
 
 is_in() { # STATE INDEX
@@ -54,6 +55,9 @@ report_with_curl() { # INDEX END
 	wait_for is_in waiting "$waiting"
 	[ "$(listed_as .index)" = "$failed,$waiting,$running,$cancelled,$queued" ]
 	[ "$(listed_as '"\(.state) \(.tries)"')" = 'failed 1,waiting 1,running 0,cancelled 0,queued 0' ]
+	run -0 --separate-stderr raft-each -g g --list -J
+	[ "$(jq .index <<<"$output" | paste -sd,)" = "$failed,$waiting,$running,$queued" ]
+	[ "$stderr" = 'raft-each: 1 cancelled job is left out; see --all' ]
 	[ "$(listed_as '.host != null')" = true,true,true,false,false ]
 	[ "$(listed_as '.since[:19] + "Z" | fromdate > now - 1000')" = true,true,true,true,true ]
 	[ "$(listed_as .data "$queued" "$good" "$good")" = true,null ]
@@ -272,4 +276,49 @@ begin_again() {
 	job=$(raft-append -k jobs a)
 	at=3 ask "do=cancel&index=$job" -X POST | holds '.state == "cancelled"'
 	at=3 ask "index=$job&wait=1s" | holds '.state == "cancelled"'
+}
+
+@test "--await: outlasts an outage, and says that -t is no limit on it" {
+	local job waiter
+	begin 1
+	job=$(raft-append -k jobs x)
+	raft-each -t 2s -g g --await "$job" 2>said 3>&- &
+	waiter=$!
+	wait_for grep -q 'to limit the wait, use timeout' said
+	raft-cluster kill 1
+	sleep 8 # Longer than a request waits, with its timeout.
+	raft-cluster restart 1
+	raft-each -g g -k jobs --drain -- true
+	wait "$waiter"
+}
+
+@test "take: an outcome counts, whatever its message has" {
+	local job message kept
+	begin 1
+	while read -r kept message; do
+		job=$(raft-append -k jobs x)
+		claim_with_curl 1 1m
+		printf '{"claim":%d,"message":"%s","index":%d,"end":"no_retry"}' "$(<claim)" "$message" "$job" |
+			curl -fsS --data-binary @- "$(url_of 1)/v1/take/g?worker=$(<worker)&leave"
+		ask "index=$job" | holds ".state == \"failed\" and .message == \"$kept\""
+	done <<-end
+		long long\\n$(printf '%070000d' 0)
+		a\\"\\ud83d\\ude00 a\\"\\ud83d\\ude00\\ud83d
+		low low\\ude00\\"
+		nul nul\\u0000x
+		é é$(printf '\377')x
+	end
+}
+
+@test "queue: a job waits no longer than its backoff when the clocks are set back" {
+	local job
+	cd "$BATS_TEST_TMPDIR" || return
+	ln -s 1 days
+	skewed "$PWD/days" cluster_start 1
+	job=$(raft-append -k jobs x)
+	raft-each -q -g g -k jobs --drain --no-newline -- false || [ $? -eq 1 ]
+	raft-each -g g --retry "$job"
+	ln -sfn 0 days
+	timeout "${PATIENCE:-120}" raft-each -g g -k jobs --drain -- true
+	is_in 'done' "$job"
 }

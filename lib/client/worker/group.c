@@ -27,6 +27,9 @@
 /* How long one request waits for a job. */
 #define POLL_MS 5000
 
+/* Time between the attempts of a wait, while the cluster is down. */
+#define OUTAGE_PAUSE_MS 500
+
 #define KEY_BYTES (2 * RK_KEY_BYTES)
 
 #define FAILED  (1U << RK_STATE_FAILED)
@@ -365,14 +368,90 @@ read_page(struct page *p, struct slice body, struct rk_error *err)
 	return RK_OK;
 }
 
-static bool
-has_unfinished(const struct page *p)
+/* Replace the jobs of `p` by those of `part` after `p->after`. */
+static enum rk_code
+fetch(const struct choice *part, uint64_t wait_ms, struct page *p,
+      struct rk_error *err)
 {
+	const struct client_request request = {.max_reply_bytes = REPLY_BYTES,
+					       .nothing_done =
+						       "nothing was read",
+					       .wait_ms = wait_ms};
+	struct client *const c = part->client;
+	struct bytes path = {};
+
+	put_choice(&path, part, p->after);
+	bytes_printf(&path, "&limit=%d%s", PAGE_JOBS,
+		     part->is_brief ? "&brief" : "");
+	if (call(c, request, &path, err))
+		return err->code;
+	return read_page(p, client_body(c), err) ? client_bad_reply(c, err)
+						 : RK_OK;
+}
+
+/* Like fetch(), but outlast an outage until `part->until_ms`. */
+static enum rk_code
+fetch_patiently(const struct choice *part, bool waits, struct page *p,
+		struct rk_error *err)
+{
+	const struct client_deadline end = {.end_ms = part->until_ms};
+
+	for (;;) {
+		const enum rk_code rc =
+			fetch(part, waits ? poll_ms(end.end_ms) : 0, p, err);
+
+		if ((rc != RK_UNREACHABLE && rc != RK_NO_LEADER) ||
+		    poll_ms(end.end_ms) == 0)
+			return rc;
+		client_pause(part->client, OUTAGE_PAUSE_MS, &end);
+	}
+}
+
+static size_t
+find_unfinished(const struct page *p, rk_index jobs[PAGE_JOBS])
+{
+	size_t count = 0;
+
 	for (size_t i = 0; i < p->count; i++) {
 		if (p->jobs[i].status.state < RK_STATE_FAILED)
-			return true;
+			jobs[count++] = p->jobs[i].status.index;
 	}
-	return false;
+	return count;
+}
+
+/* Exchange the jobs of `news` with the same ones of `p`. */
+static void
+take_news(struct page *p, struct page *news)
+{
+	for (size_t i = 0, k = 0; i < p->count && k < news->count; i++) {
+		const struct listed_job old = p->jobs[i];
+
+		if (old.status.index != news->jobs[k].status.index)
+			continue;
+		p->jobs[i] = news->jobs[k];
+		news->jobs[k++] = old;
+	}
+}
+
+/* Wait for the jobs of the page. A job that was seen to
+ * end is not asked about again, as the group may forget how it has ended. */
+static enum rk_code
+await_page(const struct choice *of, struct page *p, struct rk_error *err)
+{
+	rk_index jobs[PAGE_JOBS];
+	struct choice part = *of;
+	struct page news = {};
+	enum rk_code rc = RK_OK;
+
+	part.jobs = jobs;
+	while (!rc && poll_ms(of->until_ms) > 0 &&
+	       (part.job_count = find_unfinished(p, jobs)) > 0) {
+		rc = fetch_patiently(&part, true, &news, err);
+		if (!rc)
+			take_news(p, &news);
+	}
+	close_page(&news);
+	return rc;
 }
 
 /* Replace the page, which is zeroed at first, by the next one. */
@@ -380,21 +459,11 @@ static enum rk_code
 turn_page(const struct choice *of, struct page *p, struct rk_error *err)
 {
 	const struct choice part = part_after(of, p->after);
-	struct client_request request = {.max_reply_bytes = REPLY_BYTES,
-					 .nothing_done = "nothing was read"};
-	struct client *const c = of->client;
-	struct bytes path = {};
+	const struct client *const c = of->client;
 
-	do {
-		put_choice(&path, &part, p->after);
-		bytes_printf(&path, "&limit=%d%s", PAGE_JOBS,
-			     of->is_brief ? "&brief" : "");
-		request.wait_ms = poll_ms(of->until_ms);
-		if (call(c, request, &path, err))
-			return err->code;
-		if (read_page(p, client_body(c), err))
-			return client_bad_reply(c, err);
-	} while (has_unfinished(p) && poll_ms(of->until_ms) > 0);
+	if (p->seen == 0 ? fetch(&part, 0, p, err)
+			 : fetch_patiently(&part, false, p, err))
+		return err->code;
 	if (p->seen == 0)
 		p->seen = c->reply.applied;
 	if (c->reply.next != 0)
@@ -404,7 +473,7 @@ turn_page(const struct choice *of, struct page *p, struct rk_error *err)
 	p->is_last = of->jobs != nullptr
 			     ? p->after >= of->jobs[of->job_count - 1]
 			     : c->reply.next == 0;
-	return RK_OK;
+	return await_page(of, p, err);
 }
 
 /* Call `job` for each, until it returns false. `count` is raised for each. */

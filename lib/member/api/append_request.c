@@ -213,7 +213,8 @@ parse_key(struct node *n, struct inbound_request *r, struct append_body *b)
 	if (!split_key(key, b->session, &b->seq)) {
 		reply_problem(
 			n, r, PROBLEM_BAD_REQUEST,
-			"for example Idempotency-Key: load-1/17",
+			"for example Idempotency-Key: load-1/17; to a UUID, "
+			"append /1",
 			"Idempotency-Key is SESSION/NUMBER: a session of "
 			"up to 64 of A-Z a-z 0-9 . _ - and a number from 1");
 		return false;

@@ -36,6 +36,7 @@ struct jobs_read {
 	uint64_t count;
 	bool has_unfinished;
 	struct bytes page;
+	uint64_t table; /* The version of the table of jobs, while it waits. */
 };
 
 /* One pass of a read. */
@@ -327,8 +328,8 @@ send_page(struct node *n, struct read *read, bool is_complete)
 
 /* ---- waiting ---- */
 
-/* Pass the chosen jobs that have ended. Each applied entry leads here, so a job
- * that seems unfinished is examined only at each check of the client. */
+/* Pass the chosen jobs that have ended. Each change of the group leads here, so
+ * a job that seems unfinished is examined only at each check of the client. */
 static enum progress
 await(struct pass *p)
 {
@@ -389,6 +390,18 @@ advance(struct pass *p)
 	return PROGRESS_WAITS;
 }
 
+/* Whether the read waits, and its group is as it was at the last pass. */
+static bool
+is_undisturbed(const struct node *n, const struct read *read)
+{
+	const struct jobs_read *const j = read->jobs;
+
+	return j->table != 0 && n->now_ms < read->held.check_ms &&
+	       !waiter_is_expired(n, &read->held) &&
+	       j->table == job_table_version(n) &&
+	       !job_table_has_changed(n, j->group, read->index - 1);
+}
+
 /* ---- a pass ---- */
 
 static enum progress
@@ -422,11 +435,17 @@ jobs_read_serve(struct node *n, struct read *read)
 	enum progress progress;
 	struct rk_error err;
 
+	if (is_undisturbed(n, read)) {
+		read->index = machine_applied(n->machine) + 1;
+		return false;
+	}
 	if (!reply_check_client(n, r) || !reply_check_running(n, r))
 		return true;
 	progress = make_pass(n, read, &err);
 	read->index =
 		machine_applied(n->machine) + (progress == PROGRESS_WAITS);
+	read->jobs->table =
+		progress == PROGRESS_WAITS ? job_table_version(n) : 0;
 	read->held.is_working = progress == PROGRESS_PAUSED;
 	switch (progress) {
 	case PROGRESS_WAITS:

@@ -4,6 +4,7 @@
 
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "base/error.h"
 #include "base/json.h"
@@ -17,7 +18,7 @@
 /* One for each job of a claim, and one for the rest. */
 #define OUTCOMES_MOST (QUEUE_CLAIM_JOBS + 1)
 
-/* The most bytes of an outcome's line. */
+/* The most bytes of an outcome's line, once its message is shortened. */
 #define OUTCOME_BYTES (64U << 10)
 
 struct take_call {
@@ -117,6 +118,85 @@ read_fields(struct take_call *t, json_t *root, struct queue_outcome *o,
 	return RK_OK;
 }
 
+/* The UTF-16 code of the escape \uXXXX at the start of `text`; or 0. */
+static unsigned
+escaped_code(struct slice text)
+{
+	char digits[5] = "";
+
+	if (text.len < 6 || memcmp(text.data, "\\u", 2) != 0)
+		return 0;
+	memcpy(digits, text.data + 2, 4);
+	return strspn(digits, "0123456789abcdefABCDEF") == 4
+		       ? (unsigned)strtoul(digits, nullptr, 16)
+		       : 0;
+}
+
+/* The length of the first character in the text of a JSON string; 0 if it is
+ * none that a message may have. */
+static size_t
+character_len(struct slice text)
+{
+	const unsigned code = escaped_code(text);
+
+	if (code >> 10 == 0xd800 >> 10) {
+		const struct slice rest = {text.data + 6, text.len - 6};
+
+		return escaped_code(rest) >> 10 == 0xdc00 >> 10 ? 12 : 0;
+	}
+	if (code != 0)
+		return code >> 10 == 0xdc00 >> 10 ? 0 : 6;
+	if (text.data[0] == '\\')
+		return text.len > 1 && memchr("\"\\/bfnrt", text.data[1], 8) !=
+					       nullptr
+			       ? 2
+			       : 0;
+	return text.data[0] >= ' ' ? bytes_utf8_length(text.data, text.len) : 0;
+}
+
+/* Copy the line, and end each of its strings before the first character that
+ * cannot be read or would not be kept.
+ */
+static void
+shorten_strings(struct bytes *out, struct slice line)
+{
+	while (line.len > 0) {
+		const uint8_t *const quote = memchr(line.data, '"', line.len);
+		size_t at = quote != nullptr ? (size_t)(quote + 1 - line.data)
+					     : line.len;
+
+		for (size_t count = 0, len = 1;
+		     len > 0 && at < line.len && line.data[at] != '"' &&
+		     count < LIMIT_JOB_MESSAGE_BYTES;
+		     count++, at += len)
+			len = character_len(
+				(struct slice){line.data + at, line.len - at});
+		bytes_append(out, line.data, at);
+		while (at < line.len && line.data[at] != '"')
+			at += line.data[at] == '\\' ? 2 : 1;
+		if (at++ >= line.len)
+			return;
+		bytes_append_char(out, '"');
+		line = (struct slice){line.data + at, line.len - at};
+	}
+}
+
+/* What is wrong with its message must not cost a job its outcome. */
+static enum rk_code
+parse_outcome(struct slice line, json_t **root, struct rk_error *err)
+{
+	struct bytes text = {};
+	enum rk_code rc;
+
+	if (json_read(line, OUTCOME_BYTES, root, err) == RK_OK)
+		return RK_OK;
+	shorten_strings(&text, line);
+	rc = json_read((struct slice){text.data, text.len}, OUTCOME_BYTES, root,
+		       err);
+	bytes_close(&text);
+	return rc;
+}
+
 static enum rk_code
 read_outcome(struct take_call *t, struct slice line, struct rk_error *err)
 {
@@ -129,7 +209,7 @@ read_outcome(struct take_call *t, struct slice line, struct rk_error *err)
 		return error_set(err, RK_USAGE,
 				 "a take has at most %d outcomes",
 				 OUTCOMES_MOST);
-	if (json_read(line, OUTCOME_BYTES, &root, err))
+	if (parse_outcome(line, &root, err))
 		return err->code;
 	rc = read_fields(t, root, &o, err);
 	json_decref(root);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "member/history/key_table.h"
+#include "member/queue/job_key.h"
 #include "records/group_key.h"
 
 static bool
@@ -23,10 +24,19 @@ has_only(const struct append_body *b, bool (*is_such)(struct slice key))
 	return i == b->count;
 }
 
+/* Workers may come by the thousand, and must leave room for locks. */
+static bool
+may_be_lock(struct slice key)
+{
+	struct slice ignored;
+
+	return is_reserved(key) && job_key_read(key, &ignored) != JOB_KEY_LEASE;
+}
+
 static bool
 is_like_lock(const struct append_body *b)
 {
-	return b->keys.ttl_ms != 0 && has_only(b, is_reserved);
+	return b->keys.ttl_ms != 0 && has_only(b, may_be_lock);
 }
 
 /* How many keys beyond the limit there may be after `b`. */

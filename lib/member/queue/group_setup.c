@@ -88,9 +88,9 @@ delete_leftovers(const struct node *n, const struct job_group *g,
 		delete_if_there(
 			n, b,
 			job_key_join(key, KEY_ATTEMPTS, g->name, suffixes[i]));
-	for (const struct job_row *row = job_rows_next(&g->rows, 0, ROW_ANY);
+	for (const struct job_row *row = job_rows_next_recorded(&g->rows, 0);
 	     row != nullptr && b->body.count < BATCH_KEYS;
-	     row = job_rows_next(&g->rows, row->job + 1, ROW_ANY)) {
+	     row = job_rows_next_recorded(&g->rows, row->job + 1)) {
 		if (row->copy != 0)
 			queue_batch_delete(b, job_key_of(key, g->name,
 							 GROUP_KEY_RETRY,

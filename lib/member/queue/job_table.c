@@ -10,6 +10,7 @@
 #include "member/queue/entry_reader.h"
 #include "member/queue/group_list.h"
 #include "member/queue/job_key.h"
+#include "records/age.h"
 
 #define BUCKETS 16384
 
@@ -28,6 +29,9 @@ struct job_table {
 	rk_index upto;
 	uint64_t rebuilds, erasures;
 	uint64_t version; /* 0: it was never begun. */
+	rk_index changed; /* The newest entry of any group's keys. */
+	/* The latest time by which a row has got its due time. */
+	uint64_t latest_ms;
 	bool is_loaded;
 	size_t key_row; /* The next row of the table of keys to load. */
 	uint64_t retry_ms;
@@ -106,6 +110,17 @@ job_table_find(const struct node *n, const char *name)
 	return *find_link(n->job_table, slice_of(name));
 }
 
+bool
+job_table_has_changed(const struct node *n, const char *name, rk_index index)
+{
+	const struct job_group *g;
+
+	if (n->job_table->changed <= index)
+		return false;
+	g = job_table_find(n, name);
+	return g == nullptr || g->changed > index;
+}
+
 struct job_group *
 job_table_add(struct node *n, const char *name)
 {
@@ -163,13 +178,16 @@ static void
 take_record(struct node *n, struct job_row *row, const struct line *line)
 {
 	struct bytes *const text = &n->job_table->text;
+	const uint64_t now_ms = clocks_cluster_ms(n);
 	struct queue_record r;
 
+	if (n->job_table->latest_ms < now_ms)
+		n->job_table->latest_ms = now_ms;
 	text->len = 0;
 	if (line->type == RK_ENTRY_DATA)
 		line_decode_data(line, text);
 	queue_record_parse(&r, (struct slice){text->data, text->len});
-	job_rows_take_record(row, &r, line->time_ms, clocks_cluster_ms(n));
+	job_rows_take_record(row, &r, line->time_ms, now_ms);
 }
 
 static void
@@ -265,6 +283,8 @@ note_key(struct node *n, struct slice key, rk_index index, struct slice line)
 	if (kind == JOB_KEY_NONE)
 		return nullptr;
 	g = add_group(n->job_table, name);
+	if (index != 0)
+		g->changed = n->job_table->changed = index;
 	keys_find(n->table.keys, key, &entry);
 	if (entry.index != index)
 		line.len = 0;
@@ -333,6 +353,16 @@ job_table_version(const struct node *n)
 
 /* ---- loading ---- */
 
+/* Whether rows may wait for times that the clocks have reached only by mistake.
+ */
+static bool
+was_clock_set_back(const struct node *n)
+{
+	const uint64_t latest_ms = n->job_table->latest_ms;
+
+	return latest_ms != 0 && age_is_future(latest_ms, clocks_cluster_ms(n));
+}
+
 static void
 begin_loading(struct node *n)
 {
@@ -344,6 +374,7 @@ begin_loading(struct node *n)
 		list_group(t, g);
 	}
 	t->key_row = 0;
+	t->latest_ms = 0;
 	t->upto = machine_applied(n->machine);
 	t->rebuilds = n->table.rebuilds;
 	t->erasures = history_tally(machine_history(n->machine))->version;
@@ -574,7 +605,7 @@ job_table_deadline_ms(const struct node *n)
 
 	if (key_table(n) == nullptr || n->apply.is_paused)
 		return 0;
-	if (!t->is_loaded || !is_current(n))
+	if (!t->is_loaded || !is_current(n) || was_clock_set_back(n))
 		return n->now_ms;
 	if (t->listed == nullptr)
 		return 0;
@@ -589,7 +620,7 @@ job_table_tick(struct node *n)
 	if (job_table_deadline_ms(n) != n->now_ms || key_table(n) == nullptr)
 		return;
 	portion = budget_portion(&n->budget);
-	if (!is_current(n))
+	if (!is_current(n) || was_clock_set_back(n))
 		begin_loading(n);
 	if (!n->job_table->is_loaded)
 		load_keys(n, portion);

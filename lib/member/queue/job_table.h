@@ -2,9 +2,9 @@
  *
  * The table follows from the table of keys, and from the entries that this
  * names. Every data member keeps it, so a new leader rebuilds nothing. After a
- * start, a received snapshot or an erasure it is loaded anew, in portions:
- * first the names of all keys, and then the texts of the records. A group is
- * usable before its older records are read. */
+ * start, a received snapshot, an erasure, or a clock that was set back, it is
+ * loaded anew, in portions: first the names of all keys, and then the texts of
+ * the records. A group is usable before its older records are read. */
 
 #ifndef MEMBER_QUEUE_JOB_TABLE_H
 #define MEMBER_QUEUE_JOB_TABLE_H
@@ -37,6 +37,7 @@ struct job_group {
 	struct queue *queue; /* That of services/queues.c; or null. */
 
 	/* The rest is private. */
+	rk_index changed; /* The newest entry of any of its keys. */
 	size_t lease_cap, name_cap, ended_cap;
 	rk_index urgent_from; /* Urgent rows before this job are read. */
 	struct job_group *chain, *next_listed;
@@ -61,6 +62,11 @@ struct job_group *job_table_note(struct node *n, const struct line *line,
 /* A number that changes whenever the table is loaded anew. 0: it does not have
  * all keys of the applied entries now, and must not be used. */
 uint64_t job_table_version(const struct node *n);
+
+/* Whether a key of the group has an entry after `index`, which was applied. The
+ * answer holds only within one version of the table. */
+bool job_table_has_changed(const struct node *n, const char *name,
+			   rk_index index);
 
 /* Null: no key has this name. */
 struct job_group *job_table_find(const struct node *n, const char *name);

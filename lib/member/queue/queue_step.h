@@ -12,7 +12,8 @@
  *   - The reply shows the worker's claim in the applied head.
  *
  * A team that is failing would take and fail most jobs, so it has a brake.
- * Beside a sound team, it gets one run for each pause, and no last try. Beside
+ * Beside a sound team, it gets one run at a time, and no last try. It pauses
+ * between its runs while that team has a worker that is ready for them. Beside
  * any team, it gets no last try after its own failure. */
 
 #ifndef MEMBER_QUEUE_QUEUE_STEP_H

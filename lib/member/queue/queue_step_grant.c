@@ -15,6 +15,9 @@
 /* The most cancelled jobs that a step passes on its way to a new one. */
 #define PASSED_MOST 10000
 
+/* The most due jobs that a failing team passes, as it may not try them. */
+#define REFUSED_MOST 256
+
 /* A take that wants jobs. */
 struct bid {
 	struct queue_take *take;
@@ -52,6 +55,31 @@ wake_at(struct draft *d, uint64_t time_ms)
 		d->plan.wake_ms = time_ms;
 }
 
+/* Whether a sound team has a worker that could take the next job soon: one that
+ * is idle, or has reported within the longest pause. */
+static bool
+has_ready_worker(const struct draft *d)
+{
+	const struct queue_view *const v = d->view;
+	const struct queue_head *const h = &d->plan.head;
+
+	for (size_t i = 0; i < v->lease_count; i++) {
+		if (d->workers[i].range_count == 0 && !d->workers[i].has_left &&
+		    !is_failing(d, v->leases[i].team))
+			return true;
+	}
+	for (size_t i = 0; i < h->range_count; i++) {
+		const struct job_range *const r = &h->ranges[i];
+		const struct queue_lease *const l =
+			queue_view_lease(v, r->worker);
+
+		if (l != nullptr && !is_failing(d, l->team) &&
+		    r->since_ms + (PAUSE_MS << DOUBLINGS) > d->in->now_ms)
+			return true;
+	}
+	return false;
+}
+
 /* Whether a suspect team has to wait. A time in the future is from a wrong
  * clock. */
 static bool
@@ -61,7 +89,8 @@ is_pausing(struct draft *d, const struct job_team *t)
 		t->failures > DOUBLINGS ? DOUBLINGS : t->failures - 1U;
 	const uint64_t end_ms = t->tried_ms + (PAUSE_MS << doublings);
 
-	if (t->tried_ms > d->in->now_ms || end_ms <= d->in->now_ms)
+	if (t->tried_ms > d->in->now_ms || end_ms <= d->in->now_ms ||
+	    !has_ready_worker(d))
 		return false;
 	wake_at(d, end_ms);
 	return true;
@@ -229,15 +258,19 @@ find_due(struct draft *d, const struct bid *b, rk_index from)
 {
 	const struct queue_head *const h = &d->plan.head;
 	const struct job_row *row;
+	unsigned refused = 0;
 
-	while ((row = job_rows_next_due(d->view->rows, from, d->in->now_ms,
+	while (refused < REFUSED_MOST &&
+	       (row = job_rows_next_due(d->view->rows, from, d->in->now_ms,
 					&d->plan.wake_ms)) != nullptr &&
 	       row->job < h->next) {
 		const struct job_range *const r = queue_head_find(h, row->job);
 
-		if (r == nullptr && !draft_has_touched(d, row->job) &&
-		    may_try(d, b, row->counts))
-			return row;
+		if (r == nullptr && !draft_has_touched(d, row->job)) {
+			if (may_try(d, b, row->counts))
+				return row;
+			refused++;
+		}
 		from = (r != nullptr ? r->last : row->job) + 1;
 	}
 	return nullptr;
@@ -467,6 +500,20 @@ has_work(struct draft *d)
 				 &d->plan.wake_ms) != nullptr;
 }
 
+/* Remove the bids that could get only what `b` could get. */
+static void
+drop_alike(struct bid *bids, size_t *count, const struct bid *b)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < *count; i++) {
+		if (bids[i].lease->team != b->lease->team ||
+		    bids[i].lease->tries != b->lease->tries)
+			bids[kept++] = bids[i];
+	}
+	*count = kept;
+}
+
 static void
 serve(struct draft *d, struct bid *bids, size_t count)
 {
@@ -481,6 +528,8 @@ serve(struct draft *d, struct bid *bids, size_t count)
 		/* Others could only get what a sound team could get. */
 		if (found == SEARCH_NONE && !is_failing(d, b.lease->team))
 			return;
+		if (found == SEARCH_NONE)
+			drop_alike(bids, &count, &b);
 		b.take->is_granted = found == SEARCH_FOUND;
 		draft_worker(d, b.take->lease)->is_unsettled |=
 			found != SEARCH_NONE;

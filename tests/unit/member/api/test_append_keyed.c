@@ -204,6 +204,7 @@ keys_that_are_there_get_no_more_leases_than_there_may_be(void **state)
 
 	assert_int_equal(write_leases(f, PLAIN_LEASES), 200);
 	assert_int_equal(write_leases(f, 1), 200);
+	assert_int_equal(alone_ask(f, "POST /v1/workers/g?key=g", ""), 409);
 	assert_int_equal(write_leases(f, PLAIN_LEASES + 1), 409);
 	assert_true(alone_has_said(f, "too many leases: the limit is 10240"));
 	assert_int_equal(

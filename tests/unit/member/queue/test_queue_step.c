@@ -58,6 +58,7 @@ struct situation {
 	} change;
 	struct queue_cut cut;
 	rk_index erased;
+	uint64_t now_ms; /* 0: NOW_MS. */
 	bool is_paused, is_full;
 	/* The writes, then the results. The head lacks its times and teams,
 	 * unless `shows_all`. */
@@ -245,6 +246,16 @@ static const struct situation situations[] = {
 	 "next=1 known=1|team id=1 failures=2 tried=700", .teams = "12",
 	 .takes = {{50, 9}},
 	 .expected = "head 1 next=2 known=1|1:1 worker=50 claim=90; granted"},
+	{"failing_team_waits_beside_a_sound_one_with_short_jobs", "jj",
+	 "next=2 known=1|1:1 worker=51 claim=80 since=900|"
+	 "team id=1 failures=2 tried=900", .teams = "12", .takes = {{50, 9}},
+	 .expected = "wake 1150; idle"},
+	{"failing_team_is_not_slowed_beside_a_sound_one_with_a_long_job", "jjj",
+	 "next=2 known=1|1:1 worker=51 claim=80 since=1|"
+	 "team id=1 failures=2 tried=8900", .teams = "12", .takes = {{50, 9}},
+	 .now_ms = 9000,
+	 .expected = "head 1 next=3 known=1|1:1 worker=51 claim=80|"
+		     "2:2 worker=50 claim=90; granted"},
 	{"failing_team_alone_is_not_slowed", "jj",
 	 "next=1 known=1|team id=1 failures=2 tried=900",
 	 .takes = {{50, 9}},
@@ -533,16 +544,16 @@ make_input(struct fixture *f)
 {
 	const struct situation *const s = f->situation;
 
-	f->in = (struct queue_input){.takes = f->take_list,
-				     .changes = f->change_list,
-				     .change_count = s->change.kinds != 0 ||
-						     s->change.job != 0,
-				     .erased = &s->erased,
-				     .erased_count = s->erased != 0,
-				     .cut = s->cut,
-				     .claim = HEAD_INDEX,
-				     .cancelled_kept = 2,
-				     .now_ms = NOW_MS};
+	f->in = (struct queue_input){
+		.takes = f->take_list,
+		.changes = f->change_list,
+		.change_count = s->change.kinds != 0 || s->change.job != 0,
+		.erased = &s->erased,
+		.erased_count = s->erased != 0,
+		.cut = s->cut,
+		.claim = HEAD_INDEX,
+		.cancelled_kept = 2,
+		.now_ms = s->now_ms != 0 ? s->now_ms : NOW_MS};
 	for (size_t i = 0; i < LEN(s->takes) && s->takes[i].lease != 0; i++) {
 		const struct queue_outcome *const o = s->takes[i].outcomes;
 
