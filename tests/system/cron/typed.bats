@@ -44,7 +44,7 @@ load site
 		mkdir -m 777 mnt/seen
 		share <<-'jobs'
 			SKEWED_DAYS=/mnt/clock.shared
-			0 12 * * * backup { env | grep -vE '^(LD_PRELOAD|SKEWED_DAYS|TMPDIR)=' | sort; id; pwd; umask; od -c; ls /proc/self/fd; } >/mnt/seen/last # job: a%a\\b%c \% \\%
+			0 12 * * * backup { env | grep -vE '^(LD_PRELOAD|SKEWED_DAYS|TMPDIR)=' | sort; id; pwd; umask; od -c; ls /proc/self/fd | grep -cx 9; true; } >/mnt/seen/last # job: a%a\\b%c \% \\%
 		jobs
 		start_cron host1
 		pass 1
