@@ -101,7 +101,7 @@ only_refusal_is_final() { # HOST
 	wait_for has_received {1..20}
 	wait_for is_serving host2
 	refuse_and_retry host2 21 HTTPError
-	refuse_and_retry host2 23 'redirected to' 302
+	refuse_and_retry host2 23 OSError 302
 	only_refusal_is_final host2
 
 	# The harness has raised the timeout.
@@ -135,7 +135,7 @@ only_refusal_is_final() { # HOST
 	has_received {1..14}
 
 	on host1 'systemctl start shop-worker'
-	refuse_and_retry host1 15 'redirected to' 302
-	refuse_and_retry host1 16 'redirected to' 308
+	refuse_and_retry host1 15 OSError 302
+	refuse_and_retry host1 16 OSError 308
 	only_refusal_is_final host1
 }
