@@ -3,11 +3,16 @@
 #include "once/cron.h"
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <grp.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "shared/cmd.h"
 
 #define SYSTEM_CRONTAB "/etc/crontab"
 #define SYSTEMD_CRON "/lib/systemd/system-generators/systemd-crontab-generator"
@@ -85,7 +90,8 @@ cron_why_ignored(const char *installed)
 	const char *const name = name_of(installed);
 	struct stat link, file;
 
-	if (name[strspn(name, NAME_BYTES)] != '\0')
+	if (cron_form() == FORM_DEBIAN &&
+	    name[strspn(name, NAME_BYTES)] != '\0')
 		return "its name may have only letters, digits, _ and -";
 	if (lstat(installed, &link) < 0 || stat(installed, &file) < 0 ||
 	    !S_ISREG(file.st_mode))
@@ -123,10 +129,47 @@ cron_changed_ms(const char *installed)
 
 /* ---- users ---- */
 
+/* Open a descriptor anew, for writing only. False: see errno. */
+static bool
+reopen(int fd, const char *path)
+{
+	const int fresh =
+		path != nullptr ? open(path, O_WRONLY | O_NOCTTY) : -1;
+	const bool is_open = fresh >= 0 && dup2(fresh, fd) == fd;
+
+	if (fresh >= 0 && fresh != fd)
+		close(fresh);
+	return is_open;
+}
+
+/* The process stays in its group, so it still gets the terminal's signals. */
+static bool
+leave_terminal(void)
+{
+	const int terminal = open("/dev/tty", O_RDWR | O_CLOEXEC);
+
+	if (terminal >= 0) {
+		/* The leader of a session would get a hangup for this. */
+		const sighandler_t before = signal(SIGHUP, SIG_IGN);
+
+		ioctl(terminal, TIOCNOTTY);
+		signal(SIGHUP, before);
+		close(terminal);
+	}
+	for (int fd = STDOUT_FILENO; fd <= STDERR_FILENO; fd++) {
+		if (isatty(fd) && !reopen(fd, ttyname(fd)))
+			return false;
+	}
+	return reopen(STDIN_FILENO, "/dev/null");
+}
+
 bool
 cron_become(const struct passwd *user)
 {
-	return user->pw_uid == geteuid() ||
-	       (initgroups(user->pw_name, user->pw_gid) == 0 &&
-		setgid(user->pw_gid) == 0 && setuid(user->pw_uid) == 0);
+	if (user->pw_uid == geteuid())
+		return true;
+	cmd_close_other_descriptors();
+	return initgroups(user->pw_name, user->pw_gid) == 0 &&
+	       leave_terminal() && setgid(user->pw_gid) == 0 &&
+	       setuid(user->pw_uid) == 0;
 }

@@ -22,7 +22,7 @@ bool cron_is_systemd(void);
  * CRON_DIR. False: the file is not installed there. */
 bool cron_find_installed(const char *path, struct path *installed);
 
-/* Why Debian's cron ignores such an installed file; or null. */
+/* Why cron ignores such an installed file; or null. */
 const char *cron_why_ignored(const char *installed);
 
 /* If `path` is the file in which `crontab -e` keeps a crontab, the part of
@@ -34,7 +34,8 @@ const char *cron_spool_owner(const char *path);
  * see the files themselves. */
 uint64_t cron_changed_ms(const char *installed);
 
-/* Take on the ids of a line's user. False: see errno. */
+/* Take on the ids of a line's user. Another user can only write to the caller's
+ * terminal, and gets no other open file. False: see errno. */
 bool cron_become(const struct passwd *user);
 
 #endif /* ONCE_CRON_H */

@@ -8,6 +8,8 @@
 #ifndef ONCE_CRONTAB_H
 #define ONCE_CRONTAB_H
 
+#include <sys/types.h>
+
 #include "base/path.h"
 #include "once/line.h"
 #include "once/slot.h"
@@ -71,6 +73,7 @@ struct crontab_fault {
 struct crontab {
 	const char *source; /* The file's name, for messages. */
 	bool has_users;     /* Each line names its user. */
+	uid_t writer;       /* For source_is_trusted(). */
 	char *text;
 	struct crontab_line *lines;
 	struct crontab_variable *variables;

@@ -130,6 +130,22 @@ check_reboot(struct explanation *e, const struct crontab_line *line)
 }
 
 static void
+check_shells(struct explanation *e, const struct crontab_line *line)
+{
+	const char *const shells[] = {
+		crontab_variable(&e->crontab, line, "SHELL"),
+		line->kind != LINE_DUTY ? line->shell : "/bin/sh"};
+
+	for (size_t i = 0; i < LEN(shells); i++) {
+		if (shells[i][0] != '/' || !path_exists(shells[i]))
+			complain(e,
+				 "line %u: its SHELL, %s, is not the absolute "
+				 "path of a program on this host",
+				 line->number, shells[i]);
+	}
+}
+
+static void
 check_job(struct explanation *e, const struct crontab_line *line)
 {
 	if (line->schedule.has_day_step && cron_form() == FORM_BUSYBOX)
@@ -158,19 +174,12 @@ check_lines(struct explanation *e)
 
 		if (line->kind != LINE_LOCAL && is_found)
 			is_found = check_variable(e, line);
+		if (line->kind != LINE_LOCAL)
+			check_shells(e, line);
 		if (line->kind == LINE_REBOOT)
 			check_reboot(e, line);
 		if (line->kind == LINE_JOB)
 			check_job(e, line);
-	}
-	if (t->duty != nullptr) {
-		const char *const shell = crontab_variable(t, t->duty, "SHELL");
-
-		if (shell[0] != '/' || !path_exists(shell))
-			complain(e,
-				 "line %u: its SHELL, %s, is not the absolute "
-				 "path of a program on this host",
-				 t->duty->number, shell);
 	}
 	if (cron_is_systemd())
 		complain(e, "systemd-cron is not supported");
@@ -266,8 +275,7 @@ check_installation(struct explanation *e)
 	if (e->crontab.duty != nullptr)
 		check_success(e);
 	if (why != nullptr)
-		complain(e, "Debian's cron ignores %s: %s", e->installed.text,
-			 why);
+		complain(e, "cron ignores %s: %s", e->installed.text, why);
 }
 
 /* ---- the users ---- */
@@ -381,6 +389,13 @@ check_access(struct explanation *e, const struct crontab_line *line,
 			 line->user);
 		return;
 	}
+	if (!source_is_trusted(&e->crontab, user->pw_uid)) {
+		cmd_note(e->cmd,
+			 "the access of %s is not checked, as other users can "
+			 "write the file",
+			 line->user);
+		return;
+	}
 	pid = fork();
 	if (pid == 0) {
 		e->has_problem = false;
@@ -444,6 +459,9 @@ explain_main(struct cmd *c, const char *path)
 	show_lines(&e.crontab);
 	if (e.is_installed)
 		check_installation(&e);
+	else
+		puts("\nThis file is not installed, so cron does not read it.");
+	cmd_flush();
 	check_lines(&e);
 	if (e.crontab.duty != nullptr)
 		check_intent(&e);

@@ -123,7 +123,7 @@ make_environment(struct now *n, const struct passwd *user)
 	n->run.environment = list;
 }
 
-/* Another user gets nothing of the caller's: no variable, and no open file. */
+/* Another user gets none of the caller's variables. */
 static enum rk_code
 become_user(struct now *n, struct rk_error *err)
 {
@@ -133,6 +133,11 @@ become_user(struct now *n, struct rk_error *err)
 	if (user == nullptr)
 		return cmd_error(err, RK_FAILED, nullptr,
 				 "this host has no user \"%s\"", n->user);
+	if (!source_is_trusted(&n->shell.crontab, user->pw_uid))
+		return cmd_error(err, RK_FAILED,
+				 "give it to root, with the mode 644",
+				 "%s can be written by other users than %s",
+				 n->shell.crontab.source, n->user);
 	if (user->pw_uid != geteuid()) {
 		if (!cron_become(user))
 			return cmd_error(err, RK_FAILED,
@@ -140,7 +145,6 @@ become_user(struct now *n, struct rk_error *err)
 					 "root",
 					 "%s is a job of the user %s", n->name,
 					 n->user);
-		cmd_close_other_descriptors();
 		environ = no_variables;
 	}
 	make_environment(n, user);

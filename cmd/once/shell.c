@@ -128,7 +128,9 @@ shell_main(struct cmd *c, char *command)
 		variable != nullptr && variable[0] != '\0' ? variable : nullptr;
 	const char *const source =
 		path != nullptr ? path : "the user's crontab";
-	const char *const user = source_user();
+	/* cron sets LOGNAME to the line's user. */
+	const char *const name = getenv("LOGNAME");
+	const char *const user = name != nullptr ? name : source_user();
 	struct shell s = {.cmd = c,
 			  .command = command,
 			  .minute_ms = clock_wall_ms() / MINUTE_MS * MINUTE_MS};
@@ -137,7 +139,7 @@ shell_main(struct cmd *c, char *command)
 	char *text;
 	int status;
 
-	if (source_load(path, nullptr, &text, &len, &err))
+	if (source_load(path, &text, &len, &err))
 		return notice_refuse(
 			c, &(struct notice){.topic = "unreadable"},
 			"%s cannot read %s: %s%s", user, source, err.text,

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/bytes.h"
@@ -22,17 +22,22 @@
 	"PATH=$PATH:/usr/local/bin:" CRON_PATH "; "                            \
 	"exec crontab ${1:+-u \"$1\"} -l >/dev/fd/\"$2\""
 
-/* cron sets LOGNAME to the line's user, who may share a uid with others. */
+/* The writer of a file that other users than its owner may write. */
+#define ANY_USER ((uid_t) - 1)
+
+/* Several users may share a uid. But su leaves the earlier user's LOGNAME. */
 const char *
 source_user(void)
 {
+	static char own[LOGIN_NAME_MAX];
 	const char *const name = getenv("LOGNAME");
-	const struct passwd *user;
+	const struct passwd *user = name != nullptr ? getpwnam(name) : nullptr;
 
-	if (name != nullptr)
-		return name;
-	user = getpwuid(getuid());
-	return user != nullptr ? user->pw_name : "";
+	if (user == nullptr || user->pw_uid != getuid())
+		user = getpwuid(getuid());
+	if (user != nullptr)
+		snprintf(own, sizeof own, "%s", user->pw_name);
+	return own;
 }
 
 static enum rk_code
@@ -84,9 +89,22 @@ open_list(const char *owner, struct rk_error *err)
 	return file;
 }
 
-enum rk_code
-source_load(const char *path, const char *owner, char **text, size_t *len,
-	    struct rk_error *err)
+/* The caller's own group counts as the caller. */
+static uid_t
+writer_of(FILE *file)
+{
+	struct stat s;
+
+	return fstat(fileno(file), &s) < 0 || (s.st_mode & S_IWOTH) != 0 ||
+			       ((s.st_mode & S_IWGRP) != 0 &&
+				s.st_gid != getegid())
+		       ? ANY_USER
+		       : s.st_uid;
+}
+
+static enum rk_code
+load(const char *path, const char *owner, char **text, size_t *len,
+     uid_t *writer, struct rk_error *err)
 {
 	FILE *const file =
 		path != nullptr ? fopen(path, "re") : open_list(owner, err);
@@ -95,6 +113,7 @@ source_load(const char *path, const char *owner, char **text, size_t *len,
 
 	if (file == nullptr)
 		return path != nullptr ? fail(err) : RK_FAILED;
+	*writer = path != nullptr ? writer_of(file) : 0;
 	while (!feof(file) && !ferror(file) && all.len <= CRONTAB_BYTES_MOST)
 		all.len += fread(bytes_reserve(&all, BUFSIZ), 1, BUFSIZ, file);
 	if (ferror(file))
@@ -109,6 +128,20 @@ source_load(const char *path, const char *owner, char **text, size_t *len,
 		bytes_close(&all);
 	*text = (char *)all.data;
 	return rc;
+}
+
+enum rk_code
+source_load(const char *path, char **text, size_t *len, struct rk_error *err)
+{
+	uid_t ignored;
+
+	return load(path, nullptr, text, len, &ignored, err);
+}
+
+bool
+source_is_trusted(const struct crontab *t, uid_t user)
+{
+	return t->writer == 0 || t->writer == user;
 }
 
 /* `t` is the file `path`, parsed with users. */
@@ -132,13 +165,15 @@ source_open(struct crontab *t, const char *path, const char *owner,
 	const char *const spooled =
 		path != nullptr ? cron_spool_owner(path) : nullptr;
 	char *text = nullptr;
+	uid_t writer = ANY_USER;
 	size_t len = 0;
 
-	if (source_load(path, owner, &text, &len, err))
+	if (load(path, owner, &text, &len, &writer, err))
 		return RK_FAILED;
 	if (path != nullptr && spooled == nullptr) {
 		crontab_parse(t, source, nullptr, mem_dup(text, len + 1), len);
 		if (has_users(t, path)) {
+			t->writer = writer;
 			mem_free(text);
 			return RK_OK;
 		}
@@ -148,5 +183,6 @@ source_open(struct crontab *t, const char *path, const char *owner,
 		owner = spooled;
 	crontab_parse(t, source, owner != nullptr ? owner : source_user(), text,
 		      len);
+	t->writer = writer;
 	return RK_OK;
 }

@@ -29,7 +29,9 @@ zone_check(const char *name, struct rk_error *err)
 	if (strcmp(name, "UTC") == 0)
 		return RK_OK;
 	snprintf(path, sizeof path, ZONES "/%s", name);
-	file = name[0] != '/' ? fopen(path, "re") : nullptr;
+	file = name[0] != '/' && strstr(name, "..") == nullptr
+		       ? fopen(path, "re")
+		       : nullptr;
 	if (file != nullptr) {
 		(void)!fread(magic, 1, sizeof magic - 1, file);
 		fclose(file);

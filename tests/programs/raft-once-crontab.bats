@@ -536,6 +536,8 @@ mails_once() { # TEXT COMMAND...
 		 5 shop/$me/upload one host 2027-02-02 03:15 rsync a b # job: upload
 		 6 shop/$me/leap one host 2028-02-29 00:00 true # job: leap
 		 7 - every host at boot warm
+
+		This file is not installed, so cron does not read it.
 	end
 	[[ $stderr == *"the users' access to it was not checked" ]]
 	printf '%s\n' "@daily $me warm" '@daily no-such-user true' MAILTO=ops "@daily $me true" >>shop

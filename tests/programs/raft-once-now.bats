@@ -165,3 +165,22 @@ with_own_etc() {
 	keep web2
 	[ $(($(requests) - before)) -eq 1 ]
 }
+
+@test "--explain and --run-now: use nothing of a file that others can write" {
+	as_myself
+	share <<<"@daily $AS touch $PWD/ran # job: a"
+	chmod o+w web1.cron
+	run -0 on web1 raft-once --explain web1.cron
+	[[ $output == *'is not checked, as other users can write the file'* ]]
+	run -125 on web1 raft-once --run-now "shop/$AS/a" web1.cron
+	[[ $output == *'can be written by other users'* ]]
+	[ ! -e ran ]
+}
+
+@test "--explain: names each missing shell, and knows the user after su" {
+	printf '%s\n' "SHELL=$ONCE" '* * * * * raft-once --crontab shop' SHELL=/absent/zsh \
+		SHELL=/absent/raft-once '@daily true # job: a' >own
+	start
+	LOGNAME=nobody run -1 raft-once --explain own
+	[[ $output == *"shop/$(id -un)/a"*'line 5: its SHELL, /absent/raft-once'*'line 5: its SHELL, /absent/zsh'* ]]
+}

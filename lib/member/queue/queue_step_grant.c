@@ -55,18 +55,19 @@ wake_at(struct draft *d, uint64_t time_ms)
 		d->plan.wake_ms = time_ms;
 }
 
-/* Whether a sound team has a worker that could take the next job soon: one that
- * is idle, or has reported within the longest pause. */
-static bool
-has_ready_worker(const struct draft *d)
+/* Until when a sound team has a worker that could take the next job soon: one
+ * that is idle, or has reported within the longest pause. */
+static uint64_t
+find_ready_ms(const struct draft *d)
 {
 	const struct queue_view *const v = d->view;
 	const struct queue_head *const h = &d->plan.head;
+	uint64_t last_ms = 0;
 
 	for (size_t i = 0; i < v->lease_count; i++) {
 		if (d->workers[i].range_count == 0 && !d->workers[i].has_left &&
 		    !is_failing(d, v->leases[i].team))
-			return true;
+			return UINT64_MAX;
 	}
 	for (size_t i = 0; i < h->range_count; i++) {
 		const struct job_range *const r = &h->ranges[i];
@@ -74,23 +75,26 @@ has_ready_worker(const struct draft *d)
 			queue_view_lease(v, r->worker);
 
 		if (l != nullptr && !is_failing(d, l->team) &&
-		    r->since_ms + (PAUSE_MS << DOUBLINGS) > d->in->now_ms)
-			return true;
+		    r->since_ms > last_ms)
+			last_ms = r->since_ms;
 	}
-	return false;
+	return last_ms + (PAUSE_MS << DOUBLINGS);
 }
 
-/* Whether a suspect team has to wait. A time in the future is from a wrong
- * clock. */
+/* Whether a suspect team has to wait. If jobs get only one try, it waits even
+ * while the sound workers are busy, or it could fail all jobs for good. A time
+ * in the future is from a wrong clock. */
 static bool
-is_pausing(struct draft *d, const struct job_team *t)
+is_pausing(struct draft *d, const struct bid *b, const struct job_team *t)
 {
 	const unsigned doublings =
 		t->failures > DOUBLINGS ? DOUBLINGS : t->failures - 1U;
-	const uint64_t end_ms = t->tried_ms + (PAUSE_MS << doublings);
+	const uint64_t ready_ms =
+		b->lease->tries == 1 ? UINT64_MAX : find_ready_ms(d);
+	const uint64_t pause_ms = t->tried_ms + (PAUSE_MS << doublings);
+	const uint64_t end_ms = pause_ms < ready_ms ? pause_ms : ready_ms;
 
-	if (t->tried_ms > d->in->now_ms || end_ms <= d->in->now_ms ||
-	    !has_ready_worker(d))
+	if (t->tried_ms > d->in->now_ms || end_ms <= d->in->now_ms)
 		return false;
 	wake_at(d, end_ms);
 	return true;
@@ -397,7 +401,7 @@ grant(struct draft *d, const struct bid *b)
 
 	if (!b->is_suspect)
 		return choose(d, b, most);
-	if (is_pausing(d, &team))
+	if (is_pausing(d, b, &team))
 		return SEARCH_NONE;
 	found = choose(d, b, one_run);
 	if (found == SEARCH_FOUND) {

@@ -51,6 +51,13 @@ load site
 		mv mnt/seen/{last,cron}
 		at_second 30 on host1 'raft-once --run-now shop/backup/a 9</etc/passwd'
 		diff mnt/seen/{cron,last}
+		share <<-'jobs'
+			SKEWED_DAYS=/mnt/clock.shared
+			@daily backup head -n 1 <&2; head -n 1 </dev/tty; echo ended # job: a
+		jobs
+		on host1 'echo secret | script -qec "raft-once --run-now shop/backup/a" /mnt/typed >/dev/null'
+		grep ended mnt/typed
+		[ "$(grep -c secret mnt/typed)" -le 1 ] # The terminal's echo.
 		on host1 'runuser -u www-data -- raft-once --run-now shop/backup/a 2>&1 | grep "a job of the user backup"'
 	end
 }

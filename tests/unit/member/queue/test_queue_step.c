@@ -256,6 +256,11 @@ static const struct situation situations[] = {
 	 .now_ms = 9000,
 	 .expected = "head 1 next=3 known=1|1:1 worker=51 claim=80|"
 		     "2:2 worker=50 claim=90; granted"},
+	{"failing_team_with_one_try_is_slowed_beside_a_long_job", "jjj",
+	 "next=2 known=1|1:1 worker=51 claim=80 since=1|"
+	 "team id=1 failures=2 tried=8900", .teams = "12", .options = "tries=1",
+	 .takes = {{50, 9}}, .now_ms = 9000,
+	 .expected = "wake 9150; idle"},
 	{"failing_team_alone_is_not_slowed", "jj",
 	 "next=1 known=1|team id=1 failures=2 tried=900",
 	 .takes = {{50, 9}},
