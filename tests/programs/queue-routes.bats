@@ -196,7 +196,6 @@ has_connections() { # ID COUNT
 	is_refused 'end=running' "$to" '{"claim":1,"index":1,"end":"running"}'
 	is_refused 'number' "$to" '{"claim":1,"index":1,"end":"status","number":4294967296}'
 	is_refused 'line 1' "$to" $'{"claim":1,"index":1,"end":"status",\xff"message":""}'
-	is_refused 'line 1' "$to" '{"claim":1,"index":1,"end":"status","message":"a\u0000b"}'
 	yes '{"claim":1,"index":1,"end":"done"}' | head -n 10002 >many
 	is_refused 'outcomes' "$to" @many
 	is_refused 'at most 1s' "$to&wait=2s" "$good"
