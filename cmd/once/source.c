@@ -18,9 +18,9 @@
 
 /* A crontab may set a PATH without the system's directories. $1 is the owner.
  */
-#define LIST                                                                   \
-	"PATH=$PATH:/usr/local/bin:" CRON_PATH "; "                            \
-	"exec crontab ${1:+-u \"$1\"} -l >/dev/fd/\"$2\""
+static const char list_script[] =
+	"PATH=$PATH:/usr/local/bin:" CRON_PATH "; "
+	"exec crontab ${1:+-u \"$1\"} -l >/dev/fd/\"$2\"";
 
 /* The writer of a file that other users than its owner may write. */
 #define ANY_USER ((uid_t) - 1)
@@ -53,7 +53,7 @@ run_list(const char *owner, int output, int errors, struct rk_error *err)
 	char number[16], said[200] = "";
 	char *words[] = {"/bin/sh",
 			 "-c",
-			 LIST,
+			 (char *)list_script,
 			 "sh",
 			 owner != nullptr ? (char *)owner : "",
 			 number,
@@ -123,10 +123,10 @@ load(const char *path, const char *owner, char **text, size_t *len,
 			       "it is larger than 16 MiB");
 	(void)fclose(file);
 	*len = all.len;
-	bytes_append_char(&all, '\0');
-	if (rc)
-		bytes_close(&all);
-	*text = (char *)all.data;
+	*text = rc ? nullptr : mem_alloc(all.len + 1, 1);
+	if (!rc && all.len > 0)
+		memcpy(*text, all.data, all.len);
+	bytes_close(&all);
 	return rc;
 }
 

@@ -5,7 +5,6 @@
 #include <stdio.h>
 
 #include "member/history/key_table.h"
-#include "member/queue/job_key.h"
 #include "records/group_key.h"
 
 static bool
@@ -28,9 +27,10 @@ has_only(const struct append_body *b, bool (*is_such)(struct slice key))
 static bool
 may_be_lock(struct slice key)
 {
-	struct slice ignored;
+	const size_t len = strlen(KEY_WORKERS);
 
-	return is_reserved(key) && job_key_read(key, &ignored) != JOB_KEY_LEASE;
+	return is_reserved(key) &&
+	       (key.len < len || memcmp(key.data, KEY_WORKERS, len) != 0);
 }
 
 static bool
