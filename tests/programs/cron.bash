@@ -121,7 +121,7 @@ share() {
 	: >runs
 	: >mail
 	: >rest
-	start
+	start 1
 	prints_nothing keep web1
 }
 
