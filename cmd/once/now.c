@@ -161,8 +161,9 @@ prepare_command(struct now *n, struct rk_error *err)
 	const char *const home = getenv("HOME");
 	const ssize_t len = (ssize_t)strlen(input);
 	const int fd = memfd_create("input", MFD_CLOEXEC);
-	const bool is_written =
-		fd >= 0 && pwrite(fd, input, (size_t)len, 0) == len;
+	const bool is_written = fd >= 0 &&
+				write(fd, input, (size_t)len) == len &&
+				lseek(fd, 0, SEEK_SET) == 0;
 
 	mem_free(input);
 	n->shell.command = line_passed(line->text, form);
