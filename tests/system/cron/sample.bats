@@ -13,7 +13,10 @@ load site
 		on host1 '! raft-once --explain /etc/cron.d/shop 2>/mnt/said'
 		[ "$(grep -o '[a-z-]* lacks access' mnt/said | cut -d ' ' -f 1 | xargs)" = 'backup www-data postgres' ]
 		admit backup www-data postgres
-		on host2 'raft-once --explain /etc/cron.d/shop'
+		# By the hosts' clock, the file was installed long ago.
+		on host2 '! raft-once --explain /etc/cron.d/shop 2>/mnt/said'
+		[ "$(grep -c '^raft-once' mnt/said)" -eq 1 ]
+		grep 'has not succeeded for three minutes' mnt/said
 		for host in client host1 host2 host3; do on "$host" 'ln -s /mnt/bin/note /usr/local/bin/find'; done
 		start_cron client host1 host2 host3
 		pass "$minutes"
@@ -22,6 +25,7 @@ load site
 		[ "$(grep -c '02-01 03:17 .* find' mnt/runs)" -eq 4 ]
 		on "$DUTY" '[ "$(zcat /var/backups/shop-2027-02-01.sql.gz | wc -l)" -eq 50000 ]'
 		on host3 'raft-status --work'
+		on host2 'raft-once --explain /etc/cron.d/shop'
 		mails_are </dev/null
 	end
 }
