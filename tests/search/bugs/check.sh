@@ -38,7 +38,7 @@ unit() { # TEST NAME
 		no 'no such test passes without it'
 	source=$(find tests/unit -name "$1.c")
 	link "$dir/$1" "$1" -lcmocka "$BUG_TREE/${source%.c}.o" \
-		"$BUG_TREE/tests/unit/all.a" $BUG_LIB_OBJ
+		$BUG_LIB_OBJ "$BUG_TREE/tests/unit/all.a"
 	ONLY=$2 fails 60 "$dir/$1" || no 'it passes'
 	printf 'fails'
 }
