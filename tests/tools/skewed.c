@@ -7,13 +7,10 @@
  * can change while the command runs. With SKEWED_MONOTONIC, the monotonic clock
  * is wrong instead. */
 
-#include <dlfcn.h>
-#include <stdint.h>
 #include <stdlib.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
-
-typedef int reader(clockid_t id, struct timespec *t);
 
 static long
 read_seconds(const char *days)
@@ -27,15 +24,16 @@ read_seconds(const char *days)
 	return count * (*unit == 's' ? 1 : *unit == 'm' ? 60 : 86400);
 }
 
+/* This asks the kernel directly. The address sanitizer reads the clock inside
+ * free(), where dlsym() would free its last error a second time. */
 __attribute__((visibility("default"))) int
 clock_gettime(clockid_t id, struct timespec *t)
 {
-	reader *real = (reader *)(uintptr_t)dlsym(RTLD_NEXT, "clock_gettime");
 	const char *days = getenv("SKEWED_DAYS");
 	const clockid_t wrong = getenv("SKEWED_MONOTONIC") != nullptr
 					? CLOCK_MONOTONIC
 					: CLOCK_REALTIME;
-	int rc = real(id, t);
+	const int rc = (int)syscall(SYS_clock_gettime, id, t);
 
 	if (rc == 0 && id == wrong && days != nullptr)
 		t->tv_sec += read_seconds(days);
