@@ -12,8 +12,9 @@ $(LIBRARY_BIN): %: %.o $(SO)
 	$Q$(CC) $(OUR_LDFLAGS) $(LDFLAGS) -o $@ $< -L$B/lib -lraftkit $(LIBS_$(@F)) \
 		-Wl,-rpath,'$$ORIGIN/../../../lib'
 
+LIBRARY_TOOLS = $(LIBRARY_BIN) $(PRELOADED) $B/tests/unguarded/raft-node
 tools: $(LIBRARY_BIN)
-check-cmd: $(if $(filter tests/programs/library/%,$(BATS)),$(LIBRARY_BIN) $(PRELOADED))
+check-cmd: $(if $(filter tests/programs/library/%,$(BATS)),$(LIBRARY_TOOLS))
 
 # Under the address and the thread sanitizer. The first tree is that of check-sanitize;
 # the second is quick to build. SOME= takes that many files, which SEED= chooses.
@@ -34,7 +35,7 @@ $(NO_LEAK_CHECK):
 	@mkdir -p $(@D) && echo detect_leaks=0 >$@
 # The thread sanitizer drops signals after a fork, which a test of work() needs.
 UNSANITIZED = %/install.bats $(if $(filter thread,$(SANITIZE)),%/python-work.bats)
-check-library-now: $(CMD_BIN) $(CMD_SH) $(LIBRARY_BIN) $(PRELOADED) $(NO_LEAK_CHECK)
+check-library-now: $(CMD_BIN) $(CMD_SH) $(LIBRARY_TOOLS) $(NO_LEAK_CHECK)
 	@$(FIXED_ADDRESSES) $(RUN_TESTS) --jobs $(JOBS) \
 		$(call some,$(filter-out $(UNSANITIZED),$(wildcard tests/programs/library/*.bats)))
 
