@@ -105,8 +105,6 @@ load each
 	worker=$!
 	busy() { raft-status --groups | grep -q '^busy .* 1$'; }
 	wait_for busy
-	# Until the worker has reported its job, the refusal names that job.
-	wait_for prints_nothing raft-each -g busy --list -J
 	run ! raft-each --remove -g busy
 	[[ $output == *"has 1 workers"* ]]
 	kill "$worker"

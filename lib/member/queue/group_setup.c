@@ -102,8 +102,8 @@ delete_leftovers(const struct node *n, const struct job_group *g,
 	}
 }
 
-enum rk_code
-group_setup_check_finished(struct job_source *s, struct rk_error *err)
+static enum rk_code
+check_finished(struct job_source *s, struct rk_error *err)
 {
 	const struct job_group *const g = s->group;
 	const struct queue_view *const v = &s->view;
@@ -140,9 +140,10 @@ group_setup_check_finished(struct job_source *s, struct rk_error *err)
 /* The selection goes first. If the leader falls after that, the head still has
  * the group's position. */
 enum rk_code
-group_setup_remove(struct node *n, const struct job_group *g,
+group_setup_remove(struct node *n, struct job_source *s, bool is_forced,
 		   struct queue_batch *b, struct rk_error *err)
 {
+	const struct job_group *const g = s->group;
 	char key[JOB_KEY_BYTES];
 
 	if (g->lease_count > 0) {
@@ -150,6 +151,8 @@ group_setup_remove(struct node *n, const struct job_group *g,
 			  g->lease_count);
 		return error_hint(err, "stop them first");
 	}
+	if (!is_forced && check_finished(s, err))
+		return err->code;
 	delete_if_there(n, b, job_key_join(key, KEY_SELECTIONS, g->name, ""));
 	delete_if_there(n, b, job_key_join(key, KEY_POSITIONS, g->name, ""));
 	delete_leftovers(n, g, b);

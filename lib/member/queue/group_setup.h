@@ -37,17 +37,12 @@ struct group_wish {
 [[nodiscard]] enum rk_code group_setup_check(const struct job_group *g,
 					     struct rk_error *err);
 
-/* RK_REJECTED: the group has unfinished jobs, or may have. RK_NO_LEADER: they
- * are still searched for; call it again soon. */
-[[nodiscard]] enum rk_code group_setup_check_finished(struct job_source *s,
-						      struct rk_error *err);
-
-/* Delete the group's keys, except its failed keys. RK_REJECTED: it has workers.
- */
-[[nodiscard]] enum rk_code group_setup_remove(struct node *n,
-					      const struct job_group *g,
-					      struct queue_batch *b,
-					      struct rk_error *err);
+/* Delete the keys of the source's group, except its failed keys. RK_REJECTED:
+ * it has workers; or, unless `is_forced`, it has unfinished jobs, or may have.
+ * RK_NO_LEADER: those are still searched for; call it again soon. */
+[[nodiscard]] enum rk_code
+group_setup_remove(struct node *n, struct job_source *s, bool is_forced,
+		   struct queue_batch *b, struct rk_error *err);
 
 /* Delete the failed keys that a cancel selects, of a group that does not exist,
  * and set its result. */

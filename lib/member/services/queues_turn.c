@@ -208,9 +208,8 @@ remove_group(struct turn_state *t, const struct queue_request *r,
 {
 	if (t->group->selection_index > r->change.seen)
 		return RK_OK;
-	if (!r->is_forced && group_setup_check_finished(&t->source, err))
-		return err->code;
-	return group_setup_remove(t->node, t->group, &t->batch, err);
+	return group_setup_remove(t->node, &t->source, r->is_forced, &t->batch,
+				  err);
 }
 
 /* Keep the progress of a join that has run out of time, for its repeat. */
