@@ -150,6 +150,39 @@ erase_all() {
 	raft-dump -t 300s -n 1 >/dev/null
 }
 
+# The longest pass while a sound worker runs jobs that are on their last try, beside the idle
+# workers of a failing host.
+hog_last_tries() { # JOBS WORKERS
+	metered_cluster
+	cd "$work" || return
+	make_last_tries "$@"
+	longest_pass succeed_singly 500
+	kill "$idle"
+}
+
+# The longest pass while clients wait for a job, other keys are written, and that job succeeds.
+hog_awaits() { # CLIENTS
+	metered_cluster
+	raft-each -q -g g -k jobs --drain --no-newline -- true
+	longest_pass await_and_succeed "$1" "$(raft-append -k jobs x)"
+}
+await_and_succeed() { # CLIENTS JOB
+	python3 "$here/hog.py" "$(url_of "$(leader)")" get "$1" "/v1/jobs/g?index=$2&wait=30s" 15 &
+	sleep 5
+	put_other_keys 2000
+	raft-each -q -g g -k jobs --drain --no-newline -- true
+	wait $!
+}
+
+# The longest pass while a group with so many failed jobs is removed.
+hog_removal() { # JOBS
+	metered_cluster
+	cd "$work" || return
+	fail_jobs "$1" no_retry
+	longest_pass raft-each -g g --remove
+	[ -z "$(raft-dump --latest -k '@each-job/*')" ]
+}
+
 # New connections for each answer, while the members are 25 times slower. Errors are
 # appends without an answer.
 storm() { # CLIENTS APPENDS

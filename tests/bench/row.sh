@@ -8,7 +8,7 @@ set -eu
 work=$1 part=$2
 shift 2
 here=$(dirname "$0")
-for part_of_it in lib print read loop life far busy etcd etcd_life short pipe mixed logs nats work; do
+for part_of_it in lib print read loop life far crowds busy etcd etcd_life short pipe mixed logs nats work; do
 	# shellcheck disable=SC1090
 	. "$here/$part_of_it.sh"
 done

@@ -292,6 +292,106 @@ begin_again() {
 	wait "$waiter"
 }
 
+# Start --await, and freeze it once it has seen its jobs, so that it misses all that follows.
+await_frozen() { # INDEX...
+	local before
+	before=$(lists_served)
+	raft-each -g g --await "$@" 2>said 3>&- &
+	waiter=$!
+	has_listed() { [ "$(lists_served)" -ge $((before + ($1 + 255) / 256)) ]; }
+	wait_for has_listed $#
+	kill -STOP "$waiter"
+	raft-cluster restart 1 # It drops the request that waits.
+}
+
+lists_served() {
+	curl -fsS "$(url_of 1)/metrics" |
+		awk '/^raftkit_http_requests_total.*v1.jobs/ { all += $NF } END { print all + 0 }'
+}
+
+await_ends_with() { # STATUS
+	kill -CONT "$waiter"
+	expect_status "$1" wait "$waiter"
+}
+
+forget_all() {
+	raft-each -q -g g -k jobs --drain -- true
+	raft-forget -q --yes --before="$(raft-append -k other x)" "$@"
+}
+
+# Let the group forget how all jobs so far have ended.
+drop_many() {
+	seq 10002 | raft-append -k jobs --print=none
+	claim_with_curl 10000 1m
+	for _ in 1 2; do
+		curl -fsS -d "{\"claim\":$(<claim),\"index\":1,\"last\":99999,\"end\":\"no_retry\"}" \
+			"$(url_of 1)/v1/take/g?worker=$(<worker)&most=10000" | jq -n input.claim >next
+		mv next claim
+	done
+	raft-each -q -g g --drop --all
+}
+
+@test "--await: jobs that succeed count, although their entries are then forgotten" {
+	local many
+	begin 1
+	mapfile -t many < <(seq 300 | raft-append -k jobs)
+	await_frozen "${many[@]}"
+	forget_all
+	run -3 raft-each -g g --list "${many[0]}"
+	await_ends_with 0
+}
+
+@test "--await: a job that is put back after its entry was forgotten counts when it succeeds" {
+	local job dropped
+	begin 1
+	job=$(raft-append -k jobs x) dropped=$(raft-append -k jobs y)
+	run -1 raft-each -q -g g -k jobs --drain -- false
+	forget_all
+	raft-each -q -g g --retry "$job" "$dropped"
+	raft-each -g g --cancel "$dropped"
+	raft-each -q -g g -k jobs --drain -- true
+	raft-each -g g --await "$job"
+	run -1 raft-each -g g --await "$dropped"
+}
+
+@test "--await: it tells a success from a cancel after the group has dropped 10,000 jobs" {
+	local good bad
+	begin 1
+	good=$(raft-append -k jobs x) bad=$(raft-append -k jobs y)
+	await_frozen "$good" "$bad"
+	raft-each -g g --cancel "$bad"
+	raft-each -q -g g -k jobs --drain -- true
+	drop_many
+	wait_for is_in unknown "$bad"
+	is_in unknown "$good"
+	await_ends_with 1
+	[ "$(<said)" = "raft-each: job $bad was cancelled" ]
+	run -3 raft-each -g g --await "$good"
+}
+
+@test "--await: a job that is skipped, erased, or discarded with its group is no success" {
+	local job
+	begin 1
+	job=$(raft-append -k jobs x)
+	await_frozen "$job"
+	raft-forget -q --yes --force --before="$(raft-append -k other x)"
+	raft-each -q -g g -k jobs --drain --skip -- true
+	await_ends_with 3
+
+	job=$(raft-append -k jobs x)
+	await_frozen "$job"
+	raft-forget -q --yes --erase "$job"
+	raft-forget -q --yes --before="$(raft-append -k other x)"
+	await_ends_with 3
+
+	job=$(raft-append -k jobs x)
+	await_frozen "$job"
+	raft-each -g g --remove --force
+	raft-each -q -g g -k other --drain --no-newline -- true
+	raft-forget -q --yes --before="$(raft-append -k third x)"
+	await_ends_with 3
+}
+
 @test "take: an outcome counts, whatever its message has" {
 	local job message kept
 	begin 1

@@ -34,6 +34,7 @@
 
 #define FAILED  (1U << RK_STATE_FAILED)
 #define WAITING (1U << RK_STATE_WAITING)
+#define UNKNOWN (1U << RK_STATE_UNKNOWN)
 
 static const char *const state_names[] = {
 	[RK_STATE_QUEUED] = "queued",
@@ -56,6 +57,8 @@ struct choice {
 	size_t job_count;
 	bool is_brief;     /* Without their data. */
 	uint64_t until_ms; /* Wait so long for them to end. */
+	/* With this, members recall the ends of forgotten jobs; 0: none. */
+	rk_index seen;
 };
 
 /* One reply. */
@@ -383,27 +386,34 @@ fetch(const struct choice *part, uint64_t wait_ms, struct page *p,
 	put_choice(&path, part, p->after);
 	bytes_printf(&path, "&limit=%d%s", PAGE_JOBS,
 		     part->is_brief ? "&brief" : "");
+	if (part->seen != 0)
+		bytes_printf(&path, "&seen=%" PRIu64, part->seen);
 	if (call(c, request, &path, err))
 		return err->code;
 	return read_page(p, client_body(c), err) ? client_bad_reply(c, err)
 						 : RK_OK;
 }
 
-/* Like fetch(), but outlast an outage until `part->until_ms`. */
+/* Like fetch(), but wait for the jobs, and outlast an outage, until
+ * `part.until_ms`. */
 static enum rk_code
-fetch_patiently(const struct choice *part, bool waits, struct page *p,
-		struct rk_error *err)
+fetch_patiently(struct choice part, struct page *p, struct rk_error *err)
 {
-	const struct client_deadline end = {.end_ms = part->until_ms};
+	const struct client_deadline end = {.end_ms = part.until_ms};
 
 	for (;;) {
 		const enum rk_code rc =
-			fetch(part, waits ? poll_ms(end.end_ms) : 0, p, err);
+			fetch(&part, poll_ms(end.end_ms), p, err);
 
+		/* During an upgrade, a member of 0.11.0 refuses seen=. */
+		if (rc == RK_USAGE && part.seen != 0) {
+			part.seen = 0;
+			continue;
+		}
 		if ((rc != RK_UNREACHABLE && rc != RK_NO_LEADER) ||
 		    poll_ms(end.end_ms) == 0)
 			return rc;
-		client_pause(part->client, OUTAGE_PAUSE_MS, &end);
+		client_pause(part.client, OUTAGE_PAUSE_MS, &end);
 	}
 }
 
@@ -446,7 +456,7 @@ await_page(const struct choice *of, struct page *p, struct rk_error *err)
 	part.jobs = jobs;
 	while (!rc && poll_ms(of->until_ms) > 0 &&
 	       (part.job_count = find_unfinished(p, jobs)) > 0) {
-		rc = fetch_patiently(&part, true, &news, err);
+		rc = fetch_patiently(part, &news, err);
 		if (!rc)
 			take_news(p, &news);
 	}
@@ -461,8 +471,7 @@ turn_page(const struct choice *of, struct page *p, struct rk_error *err)
 	const struct choice part = part_after(of, p->after);
 	const struct client *const c = of->client;
 
-	if (p->seen == 0 ? fetch(&part, 0, p, err)
-			 : fetch_patiently(&part, false, p, err))
+	if (fetch_patiently(part, p, err))
 		return err->code;
 	if (p->seen == 0)
 		p->seen = c->reply.applied;
@@ -513,13 +522,31 @@ count_all(const struct choice *of, uint64_t *count, struct rk_error *err)
 	return RK_OK;
 }
 
+/* Check that each job exists, and set `of->seen`. A wrong index must not show
+ * only after the wait for other jobs. */
+static enum rk_code
+check_jobs(struct choice *of, struct rk_error *err)
+{
+	struct choice brief = *of;
+	struct page p = {};
+	enum rk_code rc = RK_OK;
+	unsigned states = 0;
+
+	brief.is_brief = true;
+	while (!p.is_last && !(rc = turn_page(&brief, &p, err))) {
+		for (size_t i = 0; i < p.count; i++)
+			states |= 1U << p.jobs[i].status.state;
+	}
+	if (of->states == 0 && (states & (FAILED | UNKNOWN)) == 0)
+		of->seen = p.seen;
+	close_page(&p);
+	return rc;
+}
+
 static enum rk_code
 report_jobs(struct choice *of, const struct rk_jobs *which, uint64_t *count,
 	    struct rk_error *err)
 {
-	struct choice brief;
-	uint64_t ignored = 0;
-
 	if (error_check_spare(which->spare, "rk_jobs", err) ||
 	    choose(of, which->indexes, which->count, err))
 		return err->code;
@@ -532,10 +559,7 @@ report_jobs(struct choice *of, const struct rk_jobs *which, uint64_t *count,
 				 "wait_ms needs indexes, and no states");
 	if (of->jobs == nullptr && which->job == nullptr)
 		return count_all(of, count, err);
-	/* A wrong index must not show only after the wait for other jobs. */
-	brief = *of;
-	brief.is_brief = true;
-	if (of->job_count > 1 && list(&brief, nullptr, nullptr, &ignored, err))
+	if ((of->job_count > 1 || which->wait_ms > 0) && check_jobs(of, err))
 		return err->code;
 	of->until_ms = time_after(which->wait_ms);
 	return list(of, which->job, which->user, count, err);

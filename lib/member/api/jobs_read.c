@@ -10,6 +10,7 @@
 #include "member/api/proxy.h"
 #include "member/api/queue_call.h"
 #include "member/api/rights.h"
+#include "member/queue/job_recall.h"
 #include "member/reply/reply.h"
 
 #define LIMIT_DEFAULT 1000
@@ -29,10 +30,12 @@ struct jobs_read {
 	struct jobs_choice choice;
 	uint64_t limit;
 	bool is_brief, counts;
+	struct job_recall recall;
 
-	uint64_t began_ms; /* Of the page; 0: it has not begun. */
-	rk_index at;       /* The jobs before this entry were examined. */
-	size_t passed;     /* That many of the chosen ones. */
+	rk_index selection_index; /* Of the group, for the whole page. */
+	uint64_t began_ms;        /* Of the page; 0: it has not begun. */
+	rk_index at;   /* The jobs before this entry were examined. */
+	size_t passed; /* That many of the chosen ones. */
 	uint64_t count;
 	bool has_unfinished;
 	struct bytes page;
@@ -74,14 +77,21 @@ read_parameters(const struct inbound_request *r, struct jobs_read *j,
 	j->counts = inbound_switch(r, "count");
 	if (jobs_request_read(r, has_index ? ALL_STATES : JOB_LIST_LISTED,
 			      &j->choice, err) ||
-	    queue_call_read(r, "limit", RK_COUNT, LIMIT_NUMBER, &j->limit, err))
+	    queue_call_read(r, "limit", RK_COUNT, LIMIT_NUMBER, &j->limit,
+			    err) ||
+	    queue_call_read(r, "seen", RK_COUNT, LIMIT_NUMBER, &j->recall.seen,
+			    err))
 		return err->code;
+	j->recall.jobs = j->choice.jobs;
+	j->recall.job_count = j->choice.job_count;
 	j->at = j->choice.after + 1;
 	if (j->limit == 0)
 		return error_set(err, RK_USAGE, "limit=0: at least 1");
-	if (waits && (!has_index || j->choice.states != 0))
+	if ((waits || j->recall.seen != 0) &&
+	    (!has_index || j->choice.states != 0))
 		return error_set(err, RK_USAGE,
-				 "wait= needs index=, without state=");
+				 "%s= needs index=, without state=",
+				 waits ? "wait" : "seen");
 	return RK_OK;
 }
 
@@ -106,6 +116,7 @@ jobs_read_free(struct jobs_read *j)
 	if (j == nullptr)
 		return;
 	mem_free(j->choice.jobs);
+	job_recall_close(&j->recall);
 	bytes_close(&j->page);
 	mem_free(j);
 }
@@ -211,9 +222,13 @@ examine(struct pass *p, rk_index job, enum job_state *state,
 {
 	const struct jobs_choice *const c = &p->jobs->choice;
 	struct inbound_request *const r = p->read->held.request;
+	const enum job_state in_view = job_list_state(&p->source, job);
 	bool is_wanted, is_readable;
 
-	*state = job_list_state(&p->source, job);
+	*state = in_view;
+	if (c->jobs != nullptr && c->states == 0 &&
+	    !job_recall_state(&p->jobs->recall, &p->source, job, state))
+		return p->source.error.code ? PROGRESS_UNREAD : PROGRESS_PAUSED;
 	is_wanted = has_state(p->states, *state);
 	is_readable = is_wanted && may_read(p, job);
 	*fields = (struct job_fields){
@@ -223,6 +238,9 @@ examine(struct pass *p, rk_index job, enum job_state *state,
 	if (*state == JOB_STATE_UNREAD || p->source.error.code)
 		return PROGRESS_UNREAD;
 	if (is_readable || (is_wanted && may_see_state(p, *state)))
+		return PROGRESS_GOES_ON;
+	/* The job's key may be forgotten, so only its end is shown. */
+	if (*state != in_view && p->rights.has_keys)
 		return PROGRESS_GOES_ON;
 	*state = JOB_STATE_ABSENT;
 	if (c->jobs == nullptr || (c->states != 0 && !is_wanted))
@@ -366,8 +384,13 @@ static enum progress
 advance(struct pass *p)
 {
 	struct read *const read = p->read;
+	const rk_index selection_index = p->source.group->selection_index;
 	enum progress progress;
 
+	/* The reply's Raft-Applied may come back as seen=. */
+	if (p->jobs->selection_index != selection_index)
+		begin_page(p->jobs);
+	p->jobs->selection_index = selection_index;
 	if (read->stage == STAGE_POLL) {
 		progress = waiter_is_expired(p->node, &read->held)
 				   ? PROGRESS_COMPLETE

@@ -240,6 +240,16 @@ refuse_idle(struct node *n, const struct queue_call *c,
 			c->group, first_lost(v));
 		return true;
 	}
+	if (v->head->range_count >= QUEUE_RANGES &&
+	    (v->rows->counts[ROW_WAITING] > 0 ||
+	     queue_view_find_new(v) == SEARCH_FOUND)) {
+		reply_problem(n, c->http, PROBLEM_CONFLICT,
+			      "run fewer workers, or use several groups",
+			      "no job is given out, as the group %s has %d "
+			      "separate claims, which is the limit",
+			      c->group, QUEUE_RANGES);
+		return true;
+	}
 	if (!v->is_full || queue_view_find_new(v) != SEARCH_FOUND)
 		return false;
 	reply_problem(

@@ -119,6 +119,8 @@ delete_forgotten(struct draft *d, const struct job_range *r)
 	}
 }
 
+/* One step moves `known` past a lost waiting job, and a later one deletes its
+ * record. Otherwise a falling leader could make the job seem done. */
 static void
 skip_forgotten(struct draft *d)
 {
@@ -127,7 +129,7 @@ skip_forgotten(struct draft *d)
 	const struct job_row *row;
 
 	for (row = queue_view_lost_row(d->view, 0);
-	     row != nullptr && !draft_is_spent(d);
+	     row != nullptr && row->job < h->known && !draft_is_spent(d);
 	     row = queue_view_lost_row(d->view, row->job + 1)) {
 		if (!draft_has_touched(d, row->job))
 			draft_delete_keys(d, row);

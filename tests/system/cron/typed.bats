@@ -61,3 +61,14 @@ load site
 		on host1 'runuser -u www-data -- raft-once --run-now shop/backup/a 2>&1 | grep "a job of the user backup"'
 	end
 }
+
+@test "cron: where crond is BusyBox, --explain names the days that it would count from 0" {
+	with_cron <<-'end'
+		site_begin '2027-02-01 11:59'
+		share <<<'0 0 */3 * * root note third'
+		on host1 'raft-once --explain /mnt/shop'
+		on host1 'rm -f /usr/sbin/busybox; touch /usr/sbin/busybox; ln -sf busybox /usr/sbin/crond'
+		on host1 '! raft-once --explain /mnt/shop 2>/mnt/said'
+		grep 'line 6: BusyBox counts the days of \*/N from 0' mnt/said
+	end
+}

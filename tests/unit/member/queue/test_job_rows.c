@@ -176,6 +176,17 @@ compare_uncopied(struct model *m, rk_index from)
 		   job < to ? job : JOBS + 1);
 }
 
+static void
+compare_recorded(struct model *m, rk_index from)
+{
+	rk_index job = from;
+
+	while (job <= JOBS && (m->all[job].job == 0 ||
+			       (m->all[job].record | m->all[job].copy) == 0))
+		job++;
+	assert_row(m, job_rows_next_recorded(&m->rows, from), job);
+}
+
 /* A block that is skipped may give the time of a row before `from`. */
 static void
 compare_due(struct model *m, rk_index from)
@@ -216,6 +227,7 @@ compare(struct model *m)
 	for (unsigned i = 0; i < 10; i++) {
 		compare_next(m, 1 + below(m, JOBS));
 		compare_uncopied(m, 1 + below(m, JOBS));
+		compare_recorded(m, 1 + below(m, JOBS));
 		compare_due(m, 1 + below(m, JOBS));
 	}
 }
