@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/mem.h"
+#include "once/cron.h"
 #include "once/zone.h"
 #include "shared/cmd.h"
 #include "shared/encoding.h"
@@ -171,6 +172,8 @@ read_variable(struct parser *p, char *text)
 {
 	struct crontab *const t = p->t;
 	struct crontab_variable v = {.number = p->number};
+	const bool is_plain_shell =
+		strncmp(text, "SHELL=/", strlen("SHELL=/")) == 0;
 	bool has_value;
 
 	if (!split_variable(text, &v, &has_value))
@@ -180,6 +183,12 @@ read_variable(struct parser *p, char *text)
 			  "line %u: write %.40s=\"\", or Debian 12's cron "
 			  "ignores the file",
 			  p->number, v.name);
+	if (strcmp(v.name, "SHELL") == 0 && !is_plain_shell &&
+	    cron_form() == FORM_BUSYBOX)
+		add_fault(t, FAULT_REMARK, p->number,
+			  "line %u: BusyBox needs SHELL=/PATH, without blanks "
+			  "or quotes",
+			  p->number);
 	if (strcmp(v.name, "SHELL") == 0)
 		set_shell(p, v.value);
 	t->variables = mem_grow(t->variables, &t->variable_cap,
@@ -262,7 +271,7 @@ check_schedule(struct crontab *t, const struct crontab_line *line)
 		add_fault(
 			t, FAULT_REMARK, line->number,
 			"line %u: a range that runs backwards is empty; write "
-			"1-7 for mon-sun, and 22-23,0-2 for 22-2",
+			"0-6 for mon-sun, and 22-23,0-2 for 22-2",
 			line->number);
 	else if (schedule_is_empty(&line->schedule))
 		add_fault(t, FAULT_REMARK, line->number,
@@ -330,6 +339,13 @@ read_lines(struct parser *p, char *text, const char *end)
 		p->number++;
 		if (newline != nullptr)
 			*newline = '\0';
+		if (newline != nullptr && newline > text &&
+		    newline[-1] == '\\' && cron_form() == FORM_BUSYBOX)
+			add_fault(
+				p->t, FAULT_REMARK, p->number,
+				"line %u: BusyBox joins a line that ends with "
+				"\\ to the next one",
+				p->number);
 		if (*first == '\0' || *first == '#')
 			; /* A blank line, or a comment. */
 		else if (!read_variable(p, first))

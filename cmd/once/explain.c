@@ -145,15 +145,68 @@ check_shells(struct explanation *e, const struct crontab_line *line)
 	}
 }
 
+/* BusyBox passes a line on without its comment, unless it has @ for a time. */
+static void
+check_busybox_comment(struct explanation *e, const struct crontab_line *line)
+{
+	char *const passed = line_passed(line->text, FORM_BUSYBOX);
+	const struct crontab_line *const found = crontab_find_line(
+		&e->crontab, line->user, passed, clock_wall_ms());
+
+	mem_free(passed);
+	if (line->times[0] == '@' && strchr(line->text, '#') != nullptr &&
+	    strchr(line->text, '%') != nullptr)
+		complain(
+			e,
+			"line %u: BusyBox needs five time fields for a command "
+			"with both %% and #",
+			line->number);
+	else if (found != nullptr && strcmp(found->command, line->command) != 0)
+		complain(e,
+			 "line %u: BusyBox drops comments, and so cannot tell "
+			 "it "
+			 "from line %u; make their commands differ",
+			 line->number, found->number);
+}
+
+/* Without a SHELL, BusyBox runs a line with the shell of root. */
+static bool
+has_other_default_shell(const struct crontab *t,
+			const struct crontab_line *line)
+{
+	const struct passwd *const root = getpwuid(0);
+
+	for (size_t i = 0; i < line->variable_count; i++) {
+		if (strcmp(t->variables[i].name, "SHELL") == 0 &&
+		    !crontab_is_our_shell(t->variables[i].value))
+			return false;
+	}
+	return root != nullptr && !path_is_same(root->pw_shell, "/bin/sh");
+}
+
+static void
+check_for_busybox(struct explanation *e, const struct crontab_line *line)
+{
+	if (line->schedule.has_ambiguous_days)
+		complain(
+			e,
+			"line %u: BusyBox chooses other days; restrict only "
+			"one "
+			"day field, and write 1-31/N for */N, and 0 for Sunday",
+			line->number);
+	if (line->kind == LINE_DUTY &&
+	    has_other_default_shell(&e->crontab, line))
+		complain(e,
+			 "line %u: BusyBox runs plain lines with the shell of "
+			 "root; choose one with a first line such as "
+			 "SHELL=/bin/sh",
+			 line->number);
+	check_busybox_comment(e, line);
+}
+
 static void
 check_job(struct explanation *e, const struct crontab_line *line)
 {
-	if (line->schedule.has_day_step && cron_form() == FORM_BUSYBOX)
-		complain(
-			e,
-			"line %u: BusyBox counts the days of */N from 0; write "
-			"1-31/N",
-			line->number);
 	if (line_is_guarded(line->command))
 		cmd_note(e->cmd,
 			 "%s: line %u: a false test counts as a failed run; "
@@ -176,6 +229,8 @@ check_lines(struct explanation *e)
 			is_found = check_variable(e, line);
 		if (line->kind != LINE_LOCAL)
 			check_shells(e, line);
+		if (line->kind != LINE_LOCAL && cron_form() == FORM_BUSYBOX)
+			check_for_busybox(e, line);
 		if (line->kind == LINE_REBOOT)
 			check_reboot(e, line);
 		if (line->kind == LINE_JOB)

@@ -131,12 +131,30 @@ read_list(struct schedule *s, const struct field *f, const char *at,
 	return at == end;
 }
 
+#define ALL_DAYS     (UINT32_MAX - 1)
+#define ALL_WEEKDAYS 0x7fU
+
+/* Whether BusyBox chooses other days. It counts the steps of `*` from day 0,
+ * and has no weekday 7. It ignores a field that has all values, and needs only
+ * one of two that do not. */
+static bool
+is_ambiguous(const struct schedule *s, bool is_day_star, bool has_seven)
+{
+	const bool has_all_days = s->days == ALL_DAYS;
+
+	if (is_day_star && !has_all_days)
+		return true;
+	if (s->weekdays == ALL_WEEKDAYS)
+		return !has_all_days && !s->needs_both_days;
+	return has_seven || (!is_day_star && s->needs_both_days);
+}
+
 enum rk_code
 schedule_read(struct schedule *s, const char *text, struct rk_error *err)
 {
 	uint64_t *const bits[] = {&s->minutes, &s->hours, &s->days, &s->months,
 				  &s->weekdays};
-	bool is_star[LEN(fields)];
+	bool is_star[LEN(fields)], has_seven;
 
 	*s = (struct schedule){};
 	text = schedule_expand(text);
@@ -161,10 +179,11 @@ schedule_read(struct schedule *s, const char *text, struct rk_error *err)
 	if (text[strspn(text, BLANKS)] != '\0')
 		return cmd_error(err, RK_USAGE, nullptr,
 				 "there are more than five fields");
-	s->weekdays = (s->weekdays | s->weekdays >> 7) & 0x7f;
+	has_seven = s->weekdays >> 7 != 0;
+	s->weekdays = (s->weekdays | s->weekdays >> 7) & ALL_WEEKDAYS;
 	s->is_wild = is_star[0] || is_star[1];
 	s->needs_both_days = is_star[2] || is_star[4];
-	s->has_day_step = is_star[2] && s->days != UINT32_MAX - 1;
+	s->has_ambiguous_days = is_ambiguous(s, is_star[2], has_seven);
 	return RK_OK;
 }
 

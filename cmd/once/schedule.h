@@ -25,7 +25,7 @@ struct schedule {
 	bool is_wild; /* The minute or the hour begins with `*`. */
 	/* Other crons read these two in their own ways. */
 	bool has_backward_range;
-	bool has_day_step; /* The day of the month has `*` with a step. */
+	bool has_ambiguous_days;
 };
 
 /* The five fields for which a word such as `@daily` stands; otherwise `text`.

@@ -25,7 +25,7 @@ load site
 		on host1 "/usr/bin/python3 /mnt/typed.py write $SEED /mnt/typed"
 		on host1 "raft-setup invite backup | raft-setup client --user=backup -"
 		on host1 'for file in /mnt/typed/shared/*; do
-			raft-once --explain "$file" 2>"/mnt/typed/said/${file##*/}" >/dev/null || true; done'
+			raft-once -q --explain "$file" 2>"/mnt/typed/said/${file##*/}" >/dev/null || true; done'
 		share </dev/null
 		on host1 'install -m 644 /mnt/typed/shared/* /etc/cron.d'
 		on client 'install -m 644 /mnt/typed/plain/* /etc/cron.d'
@@ -62,13 +62,26 @@ load site
 	end
 }
 
-@test "cron: where crond is BusyBox, --explain names the days that it would count from 0" {
+@test "cron: where crond is BusyBox, --explain names the lines that it reads differently" {
 	with_cron <<-'end'
 		site_begin '2027-02-01 11:59'
-		share <<<'0 0 */3 * * root note third'
+		share <<-'jobs'
+			0 0 */3 * * root note 6
+			0 0 * * 7 root note 7
+			0 0 15 * 0-6 root note 8
+			0 0 1 * */2 root note 9
+			0 0 1-31/3 * * root note sound
+			0 0 15 * mon root note sound, too
+			@daily root note $(date +\%F) # job: twelve
+			0 0 * * * root note same # job: a
+			0 0 * * * root note same # job: b
+			# A comment \
+			SHELL = /usr/local/bin/raft-once
+		jobs
 		on host1 'raft-once --explain /mnt/shop'
 		on host1 'rm -f /usr/sbin/busybox; touch /usr/sbin/busybox; ln -sf busybox /usr/sbin/crond'
 		on host1 '! raft-once --explain /mnt/shop 2>/mnt/said'
-		grep 'line 6: BusyBox counts the days of \*/N from 0' mnt/said
+		cat mnt/said
+		[ "$(grep -oP 'line \K\d+(?=: BusyBox)' mnt/said | sort -n | xargs)" = '5 6 7 8 9 12 14 15 16' ]
 	end
 }
