@@ -383,7 +383,11 @@ read_duty_word(struct crontab *t, char **rest, struct rk_error *err)
 	const char *value;
 
 	if (strcmp(word, "--message") == 0) {
-		t->stores_message = true;
+		t->wish.stores_message = true;
+	} else if (strcmp(word, "--keep-output") == 0) {
+		return capture_read_size(&t->wish, nullptr, err);
+	} else if ((value = value_of("--keep-output", word, rest)) != nullptr) {
+		return capture_read_size(&t->wish, value, err);
 	} else if ((value = value_of("--crontab", word, rest)) != nullptr) {
 		if (!line_is_name(value, strlen(value)) || value[0] == '-')
 			return cmd_error(err, RK_USAGE, nullptr,
@@ -401,10 +405,11 @@ read_duty_word(struct crontab *t, char **rest, struct rk_error *err)
 			return cmd_error(err, RK_USAGE, nullptr,
 					 "--grace is not between 1m and 7d");
 	} else {
-		return cmd_error(err, RK_USAGE, nullptr,
-				 "--crontab takes only a name, --grace, --zone "
-				 "and --message, not \"%.40s\"",
-				 word);
+		return cmd_error(
+			err, RK_USAGE, nullptr,
+			"--crontab takes only a name, --grace, --zone, "
+			"--message and --keep-output, not \"%.40s\"",
+			word);
 	}
 	return RK_OK;
 }

@@ -14,6 +14,7 @@
 #include "once/line.h"
 #include "once/slot.h"
 #include "raftkit_keys.h"
+#include "shared/capture.h"
 
 /* The variable that names the file. Without it, the lines have no users. */
 #define CRONTAB_VARIABLE "RAFT_CRONTAB"
@@ -88,7 +89,7 @@ struct crontab {
 	char name[LINE_WORD_BYTES + 1];
 	char zone[LINE_WORD_BYTES + 1]; /* "": that of the host. */
 	uint64_t grace_ms;
-	bool stores_message;
+	struct capture_wish wish;
 };
 
 /* Parse and take a text from source_load(). `user` is the owner of a crontab

@@ -15,7 +15,6 @@
 #include "once/zone.h"
 #include "records/failure.h"
 #include "records/run_due.h"
-#include "shared/relay.h"
 
 /* The lease of a job's lock, and the time between its renewals. */
 #define TTL_MS  30000
@@ -121,21 +120,20 @@ handle_signals(void (*handler)(int number))
 }
 
 static struct cmd_result
-supervise(struct run *r, struct relay *relay)
+supervise(struct run *r, struct capture *capture)
 {
 	const struct timespec pause = {.tv_sec = RENEW_S};
 	const bool has_lock = r->lock != 0;
 	char **own;
 	struct cmd_task task = {.input = r->environment != nullptr ? r->input
 								   : -1,
-				.has_session = true,
-				.errors = relay_begin(relay),
-				.merges_output = relay->merges_output};
+				.has_session = true};
 	struct cmd_result result = {};
 	char *words[4];
 	sigset_t child;
 	pid_t pid;
 
+	capture_begin(capture, &task);
 	prepare(r->shell, words);
 	/* A script that looks for itself with pgrep -f must not find this
 	 * process. */
@@ -147,8 +145,7 @@ supervise(struct run *r, struct relay *relay)
 	result.error = cmd_job_start_task(&task, words, &pid);
 	environ = own;
 	mem_free(words[2]);
-	if (task.errors != 0)
-		close(task.errors);
+	capture_close_pipes(&task);
 	command_pid = pid;
 	handle_signals(pass_signal);
 	sigemptyset(&child);
@@ -167,7 +164,7 @@ supervise(struct run *r, struct relay *relay)
 /* Put the result into the record, which others may have changed meanwhile;
  * unless a newer run has begun. */
 static enum rk_code
-record_end(struct run *r, uint64_t patience_ms)
+record_end(struct run *r, const struct capture *capture, uint64_t patience_ms)
 {
 	struct store *const store = &r->shell->store;
 	const char *const name = r->shell->line->name;
@@ -186,19 +183,22 @@ record_end(struct run *r, uint64_t patience_ms)
 		if (rc || run_record_began_ms(&now) != run_record_began_ms(own))
 			break;
 	}
-	if (!rc)
+	if (!rc) {
 		run_unlock(r);
-	else if (!store_is_outage(rc))
+		store_keep_output(store, r->shell->cmd, name, own, own->index,
+				  capture);
+	} else if (!store_is_outage(rc)) {
 		cmd_warn(r->shell->cmd, "the end of %s is not recorded: %s",
 			 crontab_label(&r->shell->crontab, r->shell->line).text,
 			 err.text);
+	}
 	return rc;
 }
 
 /* Without its end, the run would be reported as lost after the outage. But cron
  * mails the output only when this process has exited. */
 static void
-record_end_later(struct run *r, const struct relay *relay)
+record_end_later(struct run *r, const struct capture *capture)
 {
 	int null;
 
@@ -208,14 +208,14 @@ record_end_later(struct run *r, const struct relay *relay)
 	null = open("/dev/null", O_RDWR);
 	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
 		dup2(null, fd);
-	if (relay->socket != 0)
-		close(relay->socket);
-	_exit(record_end(r, RECORD_BACKGROUND_MS) == RK_OK ? 0 : 1);
+	capture_leave(capture);
+	_exit(record_end(r, capture, RECORD_BACKGROUND_MS) == RK_OK ? 0 : 1);
 }
 
 /* Set the state, the status and the message of the record. */
 static void
-note_result(struct run *r, const struct cmd_result *result, struct relay *relay)
+note_result(struct run *r, const struct cmd_result *result,
+	    struct capture *capture)
 {
 	struct run_record *const record = &r->record;
 	const struct path label =
@@ -225,7 +225,7 @@ note_result(struct run *r, const struct cmd_result *result, struct relay *relay)
 	char how[FAILURE_TEXT_BYTES];
 	struct relay_end output;
 
-	relay_flush(relay, nullptr, &output);
+	capture_flush(capture, nullptr, &output);
 	record->status = cmd_job_result_status(result);
 	record->state = record->status == 0 ? RUN_DONE : RUN_FAILED;
 	if (record->state == RUN_DONE)
@@ -250,22 +250,23 @@ note_result(struct run *r, const struct cmd_result *result, struct relay *relay)
 int
 run_recorded(struct run *r)
 {
-	struct relay relay = {.passes_sigpipe = true};
+	struct capture capture = {.wish = r->shell->crontab.wish,
+				  .passes_sigpipe = true};
 	const uint64_t began_ms = cmd_guard_boot_ms();
 	struct cmd_result result;
 	uint64_t end_ms;
 
-	if (r->shell->crontab.stores_message && !relay_open(&relay))
-		relay = (struct relay){};
-	result = supervise(r, &relay);
-	end_ms = r->record.since_ms + (cmd_guard_boot_ms() - began_ms);
-	note_result(r, &result, &relay);
+	capture_open(&capture); /* The job runs in any case. */
+	result = supervise(r, &capture);
+	r->record.took_ms = cmd_guard_boot_ms() - began_ms + 1;
+	end_ms = r->record.since_ms + r->record.took_ms;
+	note_result(r, &result, &capture);
 	run_end(&r->record, end_ms);
 	/* The time of the record changes with each pause or report. */
 	if (r->record.state != RUN_DONE && r->record.failing_ms == 0)
 		r->record.failing_ms = end_ms;
-	if (store_is_outage(record_end(r, RECORD_MS)))
-		record_end_later(r, &relay);
+	if (store_is_outage(record_end(r, &capture, RECORD_MS)))
+		record_end_later(r, &capture);
 	if (WIFSIGNALED(result.status))
 		cmd_job_die_from(WTERMSIG(result.status));
 	return r->record.status;
@@ -276,7 +277,7 @@ run_overlapping(struct run *r)
 {
 	struct store *const store = &r->shell->store;
 	const char *const name = r->shell->line->name;
-	const struct cmd_result result = supervise(r, &(struct relay){});
+	const struct cmd_result result = supervise(r, &(struct capture){});
 	const int status = cmd_job_result_status(&result);
 	enum rk_code rc = status == 0 ? STORE_CHANGED : RK_OK;
 	struct rk_error ignored;

@@ -21,7 +21,6 @@
 #include "shared/cmd_progress.h"
 #include "shared/hold.h"
 #include "shared/host.h"
-#include "shared/relay.h"
 
 /* After a failed try, how long another host has to make the next one. */
 #define OTHERS_MS 1000
@@ -32,7 +31,7 @@
 struct once {
 	const struct cmd *cmd;
 	struct cmd_hold hold;
-	struct relay relay; /* It is open only with --message. */
+	struct capture capture;
 	const char *name;
 	char key[RK_KEY_BYTES + 1]; /* Of the record. */
 	struct run_call call;
@@ -431,7 +430,7 @@ set_message(struct once *o, struct run_record *r)
 	const int status = o->hold.result.status;
 	struct relay_end end;
 
-	relay_flush(&o->relay, &o->hold, &end);
+	capture_flush(&o->capture, &o->hold, &end);
 	run_record_set_failure(r, (struct rk_data){end.bytes, end.len},
 			       WIFSIGNALED(status) ? WTERMSIG(status) : 0);
 }
@@ -441,14 +440,14 @@ set_message(struct once *o, struct run_record *r)
 static void
 execute(struct once *o, struct run_record *r)
 {
-	const struct cmd_task task = {.input = -1,
-				      .errors = relay_begin(&o->relay),
-				      .merges_output = o->relay.merges_output};
+	const uint64_t began_ms = cmd_guard_boot_ms();
+	struct cmd_task task = {.input = -1};
 	struct cmd_hold *h = &o->hold;
 
+	capture_begin(&o->capture, &task);
 	r->status = cmd_hold_run(h, &task);
-	if (task.errors != 0)
-		close(task.errors);
+	r->took_ms = cmd_guard_boot_ms() - began_ms + 1;
+	capture_close_pipes(&task);
 	cmd_hold_await_signal(h);
 	if (h->result.error != 0) {
 		snprintf(r->message, sizeof r->message, "%s: %s",
@@ -457,6 +456,22 @@ execute(struct once *o, struct run_record *r)
 	} else if (r->status != 0) {
 		set_message(o, r);
 	}
+}
+
+/* `r` has the run's end, and still the index of its start. */
+static void
+keep_output(struct once *o, const struct run_record *r)
+{
+	struct cmd_hold *const h = &o->hold;
+	struct relay_end ignored;
+
+	if (o->capture.wish.keep_bytes == 0)
+		return;
+	cmd_hold_set_deadline(h, CMD_NEVER);
+	capture_flush(&o->capture, h, &ignored);
+	cmd_hold_set_deadline(h, cmd_guard_boot_ms() + h->lease.ttl_ms);
+	store_keep_output(&(struct store){.client = h->lease.client}, o->cmd,
+			  o->name, r, r->index, &o->capture);
 }
 
 /* Run the command, and record its end. `now_ms` is the cluster's time when the
@@ -487,6 +502,8 @@ run_command(struct once *o, struct run_record *r, uint64_t now_ms, bool *again)
 			 err.text);
 	if (is_lost || (rc && h->lease.state.until_ms == 0))
 		return CMD_STATUS_LOST;
+	if (!rc && has_started)
+		keep_output(o, r);
 	if (!has_started) {
 		*again = h->run_signal == 0 &&
 			 ++o->failed_starts < o->call.tries;
@@ -743,16 +760,17 @@ hash_command(char *const *words, char text[RUN_HASH_DIGITS + 1])
 void
 single_main(const struct cmd *c, const struct single_options *options)
 {
-	struct once o = {.cmd = c,
-			 .hold.lease.ttl_ms = options->ttl_ms,
-			 .relay.passes_sigpipe = true,
-			 .name = options->name,
-			 .call = options->call,
-			 .minute_ms = clock_wall_ms() / MINUTE_MS * MINUTE_MS,
-			 .no_wait = options->no_wait};
+	struct once o = {
+		.cmd = c,
+		.hold.lease.ttl_ms = options->ttl_ms,
+		.capture = {.wish = options->wish, .passes_sigpipe = true},
+		.name = options->name,
+		.call = options->call,
+		.minute_ms = clock_wall_ms() / MINUTE_MS * MINUTE_MS,
+		.no_wait = options->no_wait};
 	int status;
 
-	if (options->stores_message && !relay_open(&o.relay)) {
+	if (!capture_open(&o.capture)) {
 		cmd_warn(c, "cannot start a process: %s", strerror(errno));
 		exit(CMD_STATUS_FAILED);
 	}
@@ -767,5 +785,5 @@ single_main(const struct cmd *c, const struct single_options *options)
 	}
 	status = participate(&o);
 	cmd_hold_release(&o.hold);
-	cmd_hold_exit(&o.hold, relay_finish(&o.relay, &o.hold, status));
+	cmd_hold_exit(&o.hold, capture_finish(&o.capture, &o.hold, status));
 }

@@ -9,7 +9,7 @@
 
 #include "once/slot.h"
 #include "records/run_due.h"
-#include "shared/cmd.h"
+#include "shared/capture.h"
 
 /* What the command line says. */
 struct single_options {
@@ -17,7 +17,8 @@ struct single_options {
 	char **command;
 	struct run_call call;
 	uint64_t ttl_ms;
-	bool no_wait, stores_message;
+	bool no_wait;
+	struct capture_wish wish;
 	struct timetable timetable; /* It has no schedule without --cron. */
 	const char *zone;           /* Null: that of the host. */
 };

@@ -243,6 +243,34 @@ store_delete(struct store *s, const char *key, rk_index index,
 	return changed_or(rc, there, err);
 }
 
+void
+store_keep_output(struct store *s, const struct cmd *c, const char *name,
+		  const struct run_record *r, rk_index start,
+		  const struct capture *capture)
+{
+	struct rk_kept_run run = {
+		.job = start,
+		.began_ms = clock_wall_ms() - r->took_ms,
+		.took_ms = r->took_ms,
+		.attempt = r->try,
+		.is_done = r->state == RUN_DONE,
+		.end = r->state == RUN_FAILED ? RK_JOB_STATUS : RK_JOB_STOPPED,
+		.number = r->status};
+	struct rk_error err;
+	enum rk_code rc;
+
+	if (capture->wish.keep_bytes == 0)
+		return;
+	capture_get_outputs(capture, &run);
+	do {
+		rc = rk_client_keep_run(attempt(s),
+					store_key(KEY_JOB_RUNS, name, "").text,
+					nullptr, &run, &err);
+	} while (is_repeated(s, rc));
+	if (rc)
+		cmd_warn(c, "the output of %s is not kept: %s", name, err.text);
+}
+
 /* ---- many jobs ---- */
 
 /* What a listing has delivered. */

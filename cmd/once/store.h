@@ -9,7 +9,7 @@
 
 #include "raftkit_keys.h"
 #include "records/run_record.h"
-#include "shared/cmd.h"
+#include "shared/capture.h"
 
 /* The result of a write whose condition does not hold: read again. */
 #define STORE_CHANGED RK_ABSENT
@@ -80,6 +80,13 @@ void store_wait(struct store *s, const char *key, rk_index index,
 					rk_index index,
 					const struct store_terms *terms,
 					struct rk_error *err);
+
+/* Keep the output of a run that has ended as `r` says; or warn. The entry
+ * `start` has recorded its beginning. This does nothing without --keep-output.
+ */
+void store_keep_output(struct store *s, const struct cmd *c, const char *name,
+		       const struct run_record *r, rk_index start,
+		       const struct capture *capture);
 
 /* The record of a job that has none yet takes over the pause of its crontab.
  * The caller's write must depend on `*index` of the key `pause`. */

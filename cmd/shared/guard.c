@@ -89,6 +89,8 @@ find_descriptors(struct request *r, int *fields[PACKET_DESCRIPTORS])
 		return 0;
 	if (r->task.input >= 0)
 		fields[count++] = &r->task.input;
+	if (r->task.output > 0)
+		fields[count++] = &r->task.output;
 	if (r->task.errors > 0)
 		fields[count++] = &r->task.errors;
 	if (r->task.life > 0)
@@ -244,6 +246,8 @@ start(struct guard *g, const struct request *r)
 		g->result.error = cmd_job_start(&g->job, g->fence, &r->task);
 	if (r->task.input >= 0)
 		close(r->task.input);
+	if (r->task.output > 0)
+		close(r->task.output);
 	if (r->task.errors > 0)
 		close(r->task.errors);
 	if (g->job.pid == 0)

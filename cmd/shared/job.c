@@ -34,8 +34,8 @@ exec_child(char **command, const struct cmd_task *task, const struct cmd_job *j,
 		dup2(task->input, STDIN_FILENO);
 	if (task->errors != 0)
 		dup2(task->errors, STDERR_FILENO);
-	if (task->errors != 0 && task->merges_output)
-		dup2(task->errors, STDOUT_FILENO);
+	if (task->output != 0)
+		dup2(task->output, STDOUT_FILENO);
 	signal(SIGPIPE, SIG_DFL); /* A library may be ignoring it. */
 	if (task->has_session)
 		setsid();

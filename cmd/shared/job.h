@@ -22,11 +22,11 @@
 /* The input of a single run of a command. */
 struct cmd_task {
 	int input;  /* Its standard input; -1: that of the program. */
+	int output; /* Its standard output; 0: that of the program. */
 	int errors; /* Its standard error; 0: that of the program. */
 	/* The guard keeps this open until the command has ended, if it is above
 	 * 0. */
 	int life;
-	bool merges_output; /* `errors` is its standard output, too. */
 	/* `input` is a file of further arguments, each followed by NUL. It is
 	 * emptied before the command starts. */
 	bool has_arguments;

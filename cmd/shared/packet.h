@@ -8,7 +8,7 @@
 #include <stddef.h>
 
 /* The most descriptors in a message. */
-#define PACKET_DESCRIPTORS 3
+#define PACKET_DESCRIPTORS 4
 
 /* Send `len` bytes and `count` descriptors, with the `flags` of send(2). This
  * raises no SIGPIPE. False: see errno. */

@@ -16,6 +16,9 @@
 
 #define TABLE_COLUMNS 20
 
+/* A long table is printed in parts of so many rows. */
+#define TABLE_PART_ROWS 10000
+
 /* A number that is not known: `-` in a column, and no field in JSON. */
 #define TABLE_NONE UINT64_MAX
 

@@ -42,14 +42,16 @@ take_group(const char *text, size_t len, const char *before, const char *after,
 }
 
 bool
-group_key_parse(const void *key, size_t len, struct group_key *k)
+group_key_parse_derived(const void *key, size_t len, struct group_key *k)
 {
 	const char *text = key;
 	size_t end = without_digits(text, len), i;
 
 	if (end == len || len - end > DIGITS_MOST || text[end] == '0')
 		return false;
-	if (take_group(text, end, KEY_ATTEMPTS, "/", k))
+	if (take_group(text, end, KEY_QUEUE_RUNS, "/", k))
+		k->kind = GROUP_KEY_RUN;
+	else if (take_group(text, end, KEY_ATTEMPTS, "/", k))
 		k->kind = GROUP_KEY_RECORD;
 	else if (take_group(text, end, KEY_RETRIES, "/", k))
 		k->kind = GROUP_KEY_RETRY;
@@ -61,6 +63,12 @@ group_key_parse(const void *key, size_t len, struct group_key *k)
 	for (i = end; i < len; i++)
 		k->job = 10 * k->job + (rk_index)(text[i] - '0');
 	return true;
+}
+
+bool
+group_key_parse(const void *key, size_t len, struct group_key *k)
+{
+	return group_key_parse_derived(key, len, k) && k->kind != GROUP_KEY_RUN;
 }
 
 bool

@@ -5,6 +5,7 @@
 #   make bench LENGTH=10s             how long a load takes
 #   make bench OLD=DIR                also with DIR/raft-node, in turns
 #   make bench-peers                  with what etcd and other peers do, in turns
+#   make bench-tasks                  Python tasks beside those of RQ; with micromamba
 #   make bench-frugal                 what rare entries cost a disk; as root
 #
 # By hand: move.sh, a long history moved to a new member under load.
@@ -78,9 +79,17 @@ bench-peers:
 		$B/tests/bench-libraft $B/tests/bench-delay $B/tests/bench-idle
 	@sh tests/bench/bench.sh
 
+RQ_ROOT = $(abspath build/conda/rq)
+bench-tasks: all
+	@[ -e $(RQ_ROOT)/bin/rq ] || { \
+		micromamba create -q -y -p $(RQ_ROOT) -c conda-forge python pip valkey-server && \
+		$(RQ_ROOT)/bin/python3 -m pip install -q --root-user-action=ignore rq; }
+	@PATH=$(abspath $B/bin):$(RQ_ROOT)/bin:$$PATH LD_LIBRARY_PATH=$(abspath $B/lib) \
+		PYTHONPATH=lib/python python3 -B tests/bench/tasks.py $(or $(ROUNDS),3)
+
 bench-frugal:
 	@sh tests/tools/deps.sh build test full
 	@$(MAKE) --no-print-directory all
 	@sh tests/bench/frugal.sh
 
-.PHONY: bench bench-peers bench-frugal
+.PHONY: bench bench-peers bench-tasks bench-frugal

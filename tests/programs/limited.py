@@ -96,10 +96,11 @@ class Episode:
 
     def job_key(self, index: int) -> str:
         return self.prng.choice([f"{self.group}/failed/{index}", f"@each-job/{self.group}/{index}",
-                                 f"@each-retry/{self.group}/{index}"])
+                                 f"@each-retry/{self.group}/{index}",
+                                 f"@run/each/{self.group}/{index}"])
 
     def work(self, ask: Callable[..., Reply], key: str) -> None:
-        """Join the group, take some jobs, end each with its line as the message, and leave."""
+        """Join the group, take some jobs, end each with its line as output and message, and leave."""
         options = self.prng.choice(["", "&tries=2&backoff=1ms", "&tries=2&backoff=1h"])
         joined = ask("POST", f"/v1/workers/{self.group}?key={key}&from={self.first}&skip{options}"
                      + "&new_key" * (self.prng.random() < 0.7))
@@ -108,6 +109,12 @@ class Episode:
         take = f"/v1/take/{self.group}?worker={joined.first()['worker']}"
         taken = ask("POST", f"{take}&most={self.prng.randint(1, 3)}")
         end = self.prng.choice(["status", "status", "no_retry", "done", "returned"])
+        for line in taken.body.splitlines()[1:]:
+            key = f"@run/each/{self.group}/{json.loads(line)['index']}"
+            head = json.dumps({"end": "done", "stdout": len(line)})
+            ask("PUT", f"/v1/keys/{key}?reserved", head.encode() + b"\n" + line)
+            if self.prng.random() < 0.8:
+                ask("DELETE", f"/v1/keys/{key}?reserved")
         ask("POST", f"{take}&leave", "\n".join(
             json.dumps({"claim": taken.first()["claim"], "index": json.loads(line)["index"],
                         "end": end, "number": 1, "message": line.decode()})
@@ -185,7 +192,8 @@ class Episode:
     def value_of(self, name: str) -> str:
         """A value that a parameter, or a name in a path, may well have."""
         key = self.prng.choice([self.own_key, self.job_key(self.index()), f"{self.group}/failed/*",
-                                "@kept", "@later/*", "@each-job/*", "*", self.other_key + "/*"])
+                                "@kept", "@later/*", "@each-job/*", "@run/*", "*",
+                                self.other_key + "/*"])
         values = {"key": key, "prefix": key.rstrip("*"), "group": self.group, "type": "all",
                   "state": self.prng.choice(STATES), "do": self.prng.choice(["cancel", "retry"]),
                   "level": "stale", "wait": "1ms", "in": "1ms", "ttl": "3s", "split": "lines",
@@ -206,12 +214,14 @@ class Episode:
     def reads_all(self) -> None:
         for query in ["all", "keys", "keys&prefix=@", "keys&prefix=@later/"]:
             self.ask("GET", f"/v1/log?from={self.first}&kept={1 << 40}&{query}")
-        for prefix in [self.group, f"@each-job/{self.group}", f"@each-retry/{self.group}"]:
+        for prefix in [self.group, f"@each-job/{self.group}", f"@each-retry/{self.group}",
+                       f"@run/each/{self.group}"]:
             self.ask("GET", f"/v1/keys?prefix={prefix}/")
         for query in ["", "brief", "state=failed", "state=waiting", "state=failed,waiting&brief"]:
             self.ask("GET", f"/v1/jobs/{self.group}?{query}")
         for index in self.others + self.owns:
             self.ask("GET", f"/v1/jobs/{self.group}?index={index}")
+            self.ask("GET", f"/v1/jobs/{self.group}?index={index}&seen={1 << 40}")
             self.ask("GET", f"/v1/log/{index}")
             self.ask("GET", f"/v1/keys/{self.job_key(index)}")
 

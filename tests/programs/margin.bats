@@ -203,3 +203,19 @@ has_shipped_all() {
 	[ "$(free_mib 1)" -ge 32 ]
 	raft-lock deploy -- true
 }
+
+@test "margin: on an almost full disk, jobs end as usual, and only their runs are not kept" {
+	local job
+	cluster_start 1
+	move_to_disks 1g
+	leave_free 1 200
+	repeat_after "$NOT_YET" refuses_low_priority
+	job=$(raft-append -k jobs x)
+	run -0 raft-each -k jobs -g g --keep-output --drain --arg -- echo
+	[[ $output == *"the run of entry $job is not kept: "*'disk almost full'* ]]
+	raft-each -g g --await "$job"
+	run -3 raft-each -g g --result "$job"
+	run -0 raft-once --keep-output job -- echo x
+	[[ $output == *'the output of job is not kept: '*'disk almost full'* ]]
+	raft-once --runs job -J | holds '.state == "done"'
+}

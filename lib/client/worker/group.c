@@ -14,6 +14,8 @@
 #include "base/line_text.h"
 #include "base/mem.h"
 #include "client/client.h"
+#include "client/worker/delayed.h"
+#include "client/worker/take.h"
 #include "entry/line.h"
 #include "raftkit_worker.h"
 #include "records/group_key.h"
@@ -51,6 +53,7 @@ static_assert(LEN(state_names) == RK_STATE_UNKNOWN + 1, "name every state");
 /* Some jobs of a group. */
 struct choice {
 	struct client *client;
+	struct rk_client *handle; /* Of that client, for public functions. */
 	const char *group;
 	unsigned states; /* 0: the route's default. */
 	rk_index *jobs;  /* Ascending; null: all. */
@@ -252,16 +255,10 @@ time_of(const json_t *object, const char *name)
 static enum rk_job_end
 end_of(const json_t *root)
 {
-	static const char *const names[] = {[RK_JOB_STATUS] = "status",
-					    [RK_JOB_SIGNAL] = "signal",
-					    [RK_JOB_STOPPED] = "stopped",
-					    [RK_JOB_LOST] = "lost"};
+	enum rk_job_end end = RK_JOB_UNSTARTED;
 
-	for (size_t i = 0; i < LEN(names); i++) {
-		if (strcmp(names[i], json_optional_text(root, "end")) == 0)
-			return (enum rk_job_end)i;
-	}
-	return RK_JOB_UNSTARTED;
+	take_read_end(json_optional_text(root, "end"), &end);
+	return end;
 }
 
 /* Decode the field `data`, and return the line without its text. jansson would
@@ -394,26 +391,36 @@ fetch(const struct choice *part, uint64_t wait_ms, struct page *p,
 						 : RK_OK;
 }
 
+/* Whether to make a request again that has returned `rc`. If so, this pauses.
+ */
+static bool
+outlasts(const struct choice *of, enum rk_code rc)
+{
+	const struct client_deadline end = {.end_ms = of->until_ms};
+
+	if ((rc != RK_UNREACHABLE && rc != RK_NO_LEADER) ||
+	    poll_ms(of->until_ms) == 0)
+		return false;
+	client_pause(of->client, OUTAGE_PAUSE_MS, &end);
+	return true;
+}
+
 /* Like fetch(), but wait for the jobs, and outlast an outage, until
  * `part.until_ms`. */
 static enum rk_code
 fetch_patiently(struct choice part, struct page *p, struct rk_error *err)
 {
-	const struct client_deadline end = {.end_ms = part.until_ms};
-
 	for (;;) {
 		const enum rk_code rc =
-			fetch(&part, poll_ms(end.end_ms), p, err);
+			fetch(&part, poll_ms(part.until_ms), p, err);
 
 		/* During an upgrade, a member of 0.11.0 refuses seen=. */
 		if (rc == RK_USAGE && part.seen != 0) {
 			part.seen = 0;
 			continue;
 		}
-		if ((rc != RK_UNREACHABLE && rc != RK_NO_LEADER) ||
-		    poll_ms(end.end_ms) == 0)
+		if (!outlasts(&part, rc))
 			return rc;
-		client_pause(part.client, OUTAGE_PAUSE_MS, &end);
 	}
 }
 
@@ -533,20 +540,194 @@ check_jobs(struct choice *of, struct rk_error *err)
 	unsigned states = 0;
 
 	brief.is_brief = true;
+	brief.until_ms = 0;
 	while (!p.is_last && !(rc = turn_page(&brief, &p, err))) {
 		for (size_t i = 0; i < p.count; i++)
 			states |= 1U << p.jobs[i].status.state;
 	}
-	if (of->states == 0 && (states & (FAILED | UNKNOWN)) == 0)
+	if (!rc && (states & (FAILED | UNKNOWN)) == 0)
 		of->seen = p.seen;
 	close_page(&p);
 	return rc;
 }
 
+/* ---- jobs that were delayed ---- */
+
+/* A listing in which some indexes are those of delayed entries. */
+struct mixed {
+	struct choice of; /* All jobs. */
+	const struct rk_jobs *which;
+	bool *is_job; /* For each index: the group has it as a job. */
+	size_t passed;
+	struct delayed_job delayed;
+	rk_index asked; /* Report the next job under this index; or 0. */
+	uint64_t count;
+	bool is_stopped;
+};
+
+static bool
+mark_job(void *user, const struct rk_job_status *job)
+{
+	struct mixed *const m = user;
+
+	while (m->passed < m->of.job_count &&
+	       m->of.jobs[m->passed] < job->index)
+		m->passed++;
+	if (m->passed < m->of.job_count)
+		m->is_job[m->passed] = true;
+	return true;
+}
+
+/* Set `is_job`, and check those jobs. An index that is neither a job nor a
+ * delayed entry counts as a job, so that a member says what is wrong. */
+static enum rk_code
+sort_out(struct mixed *m, struct rk_error *err)
+{
+	struct choice jobs = m->of;
+	uint64_t ignored = 0;
+	enum rk_code rc;
+
+	jobs.is_brief = true;
+	jobs.states = (1U << LEN(state_names)) - 1;
+	rc = list(&jobs, mark_job, m, &ignored, err);
+	jobs.jobs = mem_alloc(m->of.job_count, sizeof *jobs.jobs);
+	jobs.job_count = jobs.states = 0;
+	for (size_t i = 0; !rc && i < m->of.job_count; i++) {
+		if (!m->is_job[i]) {
+			rc = delayed_find(&m->delayed, m->of.jobs[i], err);
+			m->is_job[i] = m->delayed.state == DELAYED_NONE;
+		}
+		if (m->is_job[i])
+			jobs.jobs[jobs.job_count++] = m->of.jobs[i];
+	}
+	if (!rc && jobs.job_count > 0)
+		rc = check_jobs(&jobs, err);
+	m->of.seen = jobs.seen;
+	mem_free(jobs.jobs);
+	return rc;
+}
+
+static bool
+report(void *user, const struct rk_job_status *job)
+{
+	struct mixed *const m = user;
+	struct rk_job_status s = *job;
+
+	if (m->asked != 0)
+		s.index = m->asked;
+	m->count++;
+	m->is_stopped =
+		m->which->job != nullptr && !m->which->job(m->which->user, &s);
+	return !m->is_stopped;
+}
+
+static void
+report_undelivered(struct mixed *m)
+{
+	const struct delayed_job *const d = &m->delayed;
+	struct rk_job_status s = {.state = RK_STATE_UNKNOWN,
+				  .since_ms = d->since_ms,
+				  .key = d->key,
+				  .host = "",
+				  .end = RK_JOB_UNSTARTED,
+				  .message = ""};
+	struct rk_key_value value = {};
+	struct rk_error ignored;
+
+	if (d->state == DELAYED_CANCELLED)
+		s.state = RK_STATE_CANCELLED;
+	s.state_name = state_names[s.state];
+	if (d->state == DELAYED_WAITING) {
+		s.state = RK_STATE_QUEUED;
+		s.state_name = "delayed";
+		s.due_ms = d->due_ms;
+		if (rk_client_key_get(d->client, d->waiting_key,
+				      RK_LINEARIZABLE, 0, 0, &value,
+				      &ignored) == RK_OK)
+			s.data = value.len > 0 ? value.data : "";
+		s.len = s.data != nullptr ? value.len : 0;
+	}
+	report(m, &s);
+}
+
+static enum rk_code
+follow_delayed(struct mixed *m, rk_index job, struct rk_error *err)
+{
+	struct delayed_job *const d = &m->delayed;
+	struct choice one = m->of;
+	uint64_t ignored = 0;
+	enum rk_code rc;
+
+	do {
+		rc = delayed_find(d, job, err);
+		while (!rc && d->state == DELAYED_WAITING &&
+		       poll_ms(one.until_ms) > 0)
+			rc = delayed_await(d, poll_ms(one.until_ms), err);
+	} while (outlasts(&one, rc));
+	if (rc)
+		return rc;
+	m->asked = job;
+	if (d->state != DELAYED_DELIVERED) {
+		report_undelivered(m);
+		return RK_OK;
+	}
+	one.jobs = &d->delivery;
+	one.job_count = 1;
+	one.seen = 0;
+	while (poll_ms(one.until_ms) > 0 &&
+	       outlasts(&one, rc = check_jobs(&one, err)))
+		continue;
+	return rc ? rc : list(&one, report, m, &ignored, err);
+}
+
+/* Report each series of ordinary jobs together, and each delayed one alone. */
+static enum rk_code
+report_mixed(struct mixed *m, uint64_t until_ms, struct rk_error *err)
+{
+	uint64_t ignored = 0;
+	enum rk_code rc = sort_out(m, err);
+
+	m->of.until_ms = until_ms;
+	for (size_t i = 0; !rc && !m->is_stopped && i < m->of.job_count;) {
+		struct choice part = m->of;
+
+		part.jobs += i;
+		part.job_count = m->asked = 0;
+		for (; i < m->of.job_count && m->is_job[i]; i++)
+			part.job_count++;
+		rc = part.job_count > 0
+			     ? list(&part, report, m, &ignored, err)
+			     : follow_delayed(m, m->of.jobs[i++], err);
+	}
+	return rc;
+}
+
+static enum rk_code
+report_with_delayed(const struct choice *of, const struct rk_jobs *which,
+		    uint64_t *count, struct rk_error *err)
+{
+	struct mixed m = {
+		.of = *of,
+		.which = which,
+		.is_job = mem_alloc(of->job_count, sizeof *m.is_job),
+		.delayed = {.client = of->handle, .group = of->group}};
+	const enum rk_code rc =
+		report_mixed(&m, time_after(which->wait_ms), err);
+
+	*count = m.count;
+	mem_free(m.is_job);
+	return rc;
+}
+
+/* ---- listing and cancelling ---- */
+
 static enum rk_code
 report_jobs(struct choice *of, const struct rk_jobs *which, uint64_t *count,
 	    struct rk_error *err)
 {
+	const bool checks_first = which->count > 1 || which->wait_ms > 0;
+	struct rk_error why;
+
 	if (error_check_spare(which->spare, "rk_jobs", err) ||
 	    choose(of, which->indexes, which->count, err))
 		return err->code;
@@ -559,10 +740,18 @@ report_jobs(struct choice *of, const struct rk_jobs *which, uint64_t *count,
 				 "wait_ms needs indexes, and no states");
 	if (of->jobs == nullptr && which->job == nullptr)
 		return count_all(of, count, err);
-	if ((of->job_count > 1 || which->wait_ms > 0) && check_jobs(of, err))
-		return err->code;
+	if (of->jobs == nullptr || of->states != 0)
+		return list(of, which->job, which->user, count, err);
+	why.code = checks_first
+			   ? check_jobs(of, &why)
+			   : list(of, which->job, which->user, count, &why);
+	if (why.code == RK_ABSENT)
+		return report_with_delayed(of, which, count, err);
+	if (why.code)
+		return (*err = why).code;
 	of->until_ms = time_after(which->wait_ms);
-	return list(of, which->job, which->user, count, err);
+	return checks_first ? list(of, which->job, which->user, count, err)
+			    : RK_OK;
 }
 
 enum rk_code
@@ -572,7 +761,7 @@ rk_group_jobs(struct rk_client *client, const char *group,
 {
 	static const struct rk_jobs all;
 	CLIENT_HELD struct client *c = client_begin(client, err);
-	struct choice of = {.client = c, .group = group};
+	struct choice of = {.client = c, .handle = client, .group = group};
 	uint64_t counted = 0;
 	enum rk_code rc;
 
@@ -587,10 +776,9 @@ rk_group_jobs(struct rk_client *client, const char *group,
 	return rc;
 }
 
-enum rk_code
-rk_group_cancel(struct rk_client *client, const char *group, rk_index job,
-		uint64_t wait_ms, struct rk_cancelled *result,
-		struct rk_error *err)
+static enum rk_code
+cancel_job(struct rk_client *client, const char *group, rk_index job,
+	   uint64_t wait_ms, struct rk_cancelled *result, struct rk_error *err)
 {
 	CLIENT_HELD struct client *c = client_begin(client, err);
 	const uint64_t until_ms = time_after(wait_ms);
@@ -614,6 +802,29 @@ rk_group_cancel(struct rk_client *client, const char *group, rk_index job,
 				json_object_get(root, "may_have_run")),
 			.may_be_running = json_is_true(
 				json_object_get(root, "may_be_running"))};
+	return RK_OK;
+}
+
+enum rk_code
+rk_group_cancel(struct rk_client *c, const char *group, rk_index job,
+		uint64_t wait_ms, struct rk_cancelled *result,
+		struct rk_error *err)
+{
+	struct delayed_job d = {.client = c, .group = group};
+	struct rk_error why;
+
+	if (cancel_job(c, group, job, wait_ms, result, &why) == RK_OK)
+		return RK_OK;
+	if (why.code == RK_ABSENT && job != 0 && job <= LIMIT_NUMBER &&
+	    (delayed_find(&d, job, err) ||
+	     (d.state == DELAYED_WAITING && delayed_cancel(&d, err))))
+		return err->code;
+	if (d.state == DELAYED_DELIVERED)
+		return cancel_job(c, group, d.delivery, wait_ms, result, err);
+	if (d.state != DELAYED_CANCELLED)
+		return (*err = why).code;
+	if (result != nullptr)
+		*result = (struct rk_cancelled){};
 	return RK_OK;
 }
 
@@ -664,6 +875,29 @@ check_job(void *user, const struct rk_job_status *s)
 	return !f->next_waits && f->checked < f->of.job_count;
 }
 
+/* Replace the indexes of delayed entries, from the job `f->checked` on, by
+ * those of their deliveries. False: that job is no such entry. */
+static bool
+choose_deliveries(struct failed_call *f)
+{
+	struct delayed_job d = {.client = f->of.handle, .group = f->of.group};
+	rk_index *const jobs = f->of.jobs;
+	const size_t count = f->of.job_count;
+	struct rk_error ignored;
+
+	for (size_t i = f->checked; i < count; i++) {
+		if (delayed_find(&d, jobs[i], &ignored) == RK_OK &&
+		    d.state == DELAYED_DELIVERED)
+			jobs[i] = d.delivery;
+		else if (i == f->checked)
+			return false;
+	}
+	f->checked = f->of.job_count = 0;
+	(void)!choose(&f->of, jobs, count, &ignored);
+	mem_free(jobs);
+	return true;
+}
+
 /* RK_ABSENT: one of the chosen jobs is in another state. */
 static enum rk_code
 check_chosen(struct failed_call *f, struct rk_error *err)
@@ -671,10 +905,12 @@ check_chosen(struct failed_call *f, struct rk_error *err)
 	const char *const word = f->is_waiting ? "waiting" : "failed";
 	uint64_t ignored = 0;
 
-	if (list(&f->of, check_job, f, &ignored, err))
-		return err->code;
-	if (f->checked == f->of.job_count)
-		return RK_OK;
+	do {
+		if (list(&f->of, check_job, f, &ignored, err))
+			return err->code;
+		if (f->checked == f->of.job_count)
+			return RK_OK;
+	} while (choose_deliveries(f));
 	error_set(err, RK_ABSENT, "the group %s has no %s job %" PRIu64,
 		  f->of.group, word, f->of.jobs[f->checked]);
 	if (f->next_waits)
@@ -816,7 +1052,7 @@ run(struct rk_client *client, const char *group, struct failed_call f,
 	CLIENT_HELD struct client *c = client_begin(client, err);
 	enum rk_code rc;
 
-	f.of = (struct choice){.client = c, .group = group};
+	f.of = (struct choice){.client = c, .handle = client, .group = group};
 	if (f.which == nullptr)
 		f.which = &all;
 	rc = c != nullptr ? act(&f, err) : err->code;

@@ -24,6 +24,24 @@ static const char *const end_names[] = {
 };
 static_assert(LEN(end_names) == RK_JOB_NO_RETRY + 1, "name every end");
 
+const char *
+take_end_name(enum rk_job_end end)
+{
+	return end_names[end];
+}
+
+bool
+take_read_end(const char *name, enum rk_job_end *end)
+{
+	for (size_t i = 0; i < LEN(end_names); i++) {
+		if (strcmp(end_names[i], name) == 0) {
+			*end = (enum rk_job_end)i;
+			return true;
+		}
+	}
+	return false;
+}
+
 uint64_t
 take_number(const json_t *object, const char *name)
 {

@@ -67,6 +67,11 @@ struct take_reply {
 /* Whether the last take has failed because the worker's lease is gone. */
 bool take_has_lost_lease(const struct client *c, enum rk_code rc);
 
+/* The word for an end, such as "status"; and the reverse. False: there is no
+ * such end. */
+const char *take_end_name(enum rk_job_end end);
+bool take_read_end(const char *name, enum rk_job_end *end);
+
 /* A number of an object in the reply; 0 if it is missing. */
 uint64_t take_number(const json_t *object, const char *name);
 

@@ -17,7 +17,9 @@
 #include "base/mem.h"
 #include "client/worker/claim.h"
 #include "entry/key.h"
+#include "raftkit_runs.h"
 #include "records/failure.h"
+#include "records/group_key.h"
 
 #define TTL_DEFAULT_MS 10000
 
@@ -53,6 +55,9 @@ static_assert(RK_WORKER_BATCH_MOST == LIMIT_WORKER_BATCH &&
 
 /* A claim is cut when it has taken half as long again, and this much. */
 #define CUT_SLACK_MS 100
+
+/* The pause before a run is sent again. */
+#define KEEP_PAUSE_MS 100
 
 /* A failure is reported at once, unless another one was within this time. */
 #define GATHER_MS 100
@@ -716,6 +721,35 @@ finish(struct worker *w, bool must_report, struct rk_error *err)
 	recover(w, rc);
 	*err = why;
 	return rc;
+}
+
+enum rk_code
+rk_worker_keep(struct rk_client *c, struct rk_worker *worker,
+	       const struct rk_kept_run *run, struct rk_error *err)
+{
+	struct worker *w = worker_of(worker);
+	char key[2 * RK_KEY_BYTES];
+	struct rk_kept_run kept = *run;
+	struct rk_error why;
+
+	if (enter(c, w, true, err))
+		return err->code;
+	if (w->job.count > 1)
+		return error_set(err, RK_USAGE,
+				 "the run of a batch cannot be kept");
+	snprintf(key, sizeof key, KEY_QUEUE_RUNS "%s/%" PRIu64, w->group,
+		 w->job.index);
+	kept.host[0] = '\0';
+	kept.began_ms = clock_wall_ms() - run->took_ms;
+	kept.attempt = w->job.failures + 1;
+	while (rk_client_keep_run(c, key, rk_lock_condition(w->claim.lock),
+				  &kept, &why)) {
+		if (why.code == RK_REJECTED || !is_transient(why.code) ||
+		    rk_lock_until_ms(w->claim.lock) == 0)
+			return (*err = why).code;
+		client_sleep(c, KEEP_PAUSE_MS);
+	}
+	return RK_OK;
 }
 
 enum rk_code

@@ -31,9 +31,10 @@ static const struct tree {
 	const char *prefix;
 	bool has_folders; /* The name is followed by one more part. */
 } trees[] = {
-	{KEY_LOCKS, false},   {KEY_RUNNING, false},   {KEY_JOBS, false},
-	{KEY_WORKERS, true},  {KEY_POSITIONS, false}, {KEY_SELECTIONS, false},
-	{KEY_ATTEMPTS, true}, {KEY_RETRIES, true},    {KEY_CRONTABS, true},
+	{KEY_LOCKS, false},     {KEY_RUNNING, false},   {KEY_JOBS, false},
+	{KEY_WORKERS, true},    {KEY_POSITIONS, false}, {KEY_SELECTIONS, false},
+	{KEY_ATTEMPTS, true},   {KEY_RETRIES, true},    {KEY_CRONTABS, true},
+	{KEY_QUEUE_RUNS, true}, {KEY_JOB_RUNS, false},
 };
 
 /* ---- keys ---- */
@@ -203,7 +204,7 @@ allow_job(struct node *n, const char *patterns, struct slice key,
 	struct slice name;
 
 	key = final_key(key);
-	if (!group_key_parse(key.data, key.len, job))
+	if (!group_key_parse_derived(key.data, key.len, job))
 		return RK_OK;
 	name = (struct slice){(const uint8_t *)job->group, job->group_len};
 	if (have(patterns, name, EXTENT_KEY) || names_job(patterns, key))
@@ -226,7 +227,8 @@ needs_job(const char *patterns, struct slice key, struct job_name *job)
 	struct group_key k;
 
 	key = final_key(key);
-	if (!group_key_parse(key.data, key.len, &k) || names_job(patterns, key))
+	if (!group_key_parse_derived(key.data, key.len, &k) ||
+	    names_job(patterns, key))
 		return false;
 	snprintf(job->group, sizeof job->group, "%.*s", (int)k.group_len,
 		 k.group);

@@ -132,7 +132,7 @@ view_take(struct view *v, const struct line *line)
 	v->is_delivery = later_is_delivery(&v->entry, key, &later);
 	if (v->is_delivery) {
 		v->source = later.index;
-	} else if (group_key_parse(key.data, key.len, &v->job)) {
+	} else if (group_key_parse_derived(key.data, key.len, &v->job)) {
 		v->source = v->job.job;
 		if (!is_copy) {
 			line_decode_data(line, &v->decoded);
@@ -155,13 +155,21 @@ view_read(struct view *v, struct node *n, rk_index at, struct rk_error *err)
 	return RK_OK;
 }
 
-/* Whether the entry is a record without a message. A message is the last line
- * of a record, and has no newline. */
+/* Whether the entry is a record without a message, or a run without output. A
+ * message is the last line of a record, and has no newline. Output follows the
+ * first line of a run. */
 static bool
-is_silent_record(const struct view *v)
+is_silent(const struct view *v)
 {
-	return !v->is_delivery && v->job.kind == GROUP_KEY_RECORD &&
-	       (v->data.len == 0 || v->data.data[v->data.len - 1] == '\n');
+	const struct slice text = v->data;
+
+	if (v->is_delivery ||
+	    (v->job.kind != GROUP_KEY_RECORD && v->job.kind != GROUP_KEY_RUN))
+		return false;
+	return text.len == 0 ||
+	       (text.data[text.len - 1] == '\n' &&
+		(v->job.kind == GROUP_KEY_RECORD ||
+		 memchr(text.data, '\n', text.len - 1) == nullptr));
 }
 
 static bool
@@ -190,8 +198,7 @@ note(struct copies *c, struct view *v, const struct line *line)
 	struct copy item = {.at = line->index, .was = line->repeat};
 
 	view_take(v, line);
-	if (v->source != 0 && v->source < origin_of(&item) &&
-	    !is_silent_record(v))
+	if (v->source != 0 && v->source < origin_of(&item) && !is_silent(v))
 		item.source = v->source;
 	c->upto = line->index;
 	if (item.was == 0 && item.source == 0)
@@ -332,8 +339,18 @@ add_if_proven(struct walk *w, const struct copy *c, struct derived source,
 	return RK_OK;
 }
 
-/* The named entry `first` has the data of a job, whose own entry stays. Add the
- * later entries of that job in the same group, and its records. */
+/* Whether an entry of a job's key `kind` may have something of the named entry,
+ * which has the job's data, or `is_run`. A record quotes the output of a run.
+ */
+static bool
+may_quote(enum group_key_kind kind, bool is_later, bool is_run)
+{
+	return kind == GROUP_KEY_RECORD ||
+	       (!is_run && (kind == GROUP_KEY_RUN || is_later));
+}
+
+/* The named entry `first` has the data or the output of a job, whose own entry
+ * stays. Add the entries of that job in the same group that may quote it. */
 static enum rk_code
 add_successors(struct walk *w, const struct copy *first, struct derived named,
 	       struct rk_error *err)
@@ -342,6 +359,7 @@ add_successors(struct walk *w, const struct copy *first, struct derived named,
 	const struct group_key *k = &w->view.job;
 	char group[LIMIT_KEY_BYTES + 1];
 	const struct copy *c;
+	bool is_run;
 	size_t len;
 
 	if (view_read(&w->view, w->node, first->at, err))
@@ -350,6 +368,7 @@ add_successors(struct walk *w, const struct copy *first, struct derived named,
 	    k->kind == GROUP_KEY_RECORD)
 		return RK_OK;
 	add(w->jobs, (struct derived){.index = first->source});
+	is_run = k->kind == GROUP_KEY_RUN;
 	len = k->group_len;
 	memcpy(group, k->group, len);
 	for (c = all->items; c < all->items + all->count; c++) {
@@ -359,8 +378,7 @@ add_successors(struct walk *w, const struct copy *first, struct derived named,
 			return err->code;
 		if (w->view.source != 0 && !w->view.is_delivery &&
 		    k->group_len == len && memcmp(k->group, group, len) == 0 &&
-		    (k->kind == GROUP_KEY_RECORD ||
-		     origin_of(c) > named.index) &&
+		    may_quote(k->kind, origin_of(c) > named.index, is_run) &&
 		    add_if_proven(w, c, named, err))
 			return err->code;
 	}
@@ -480,7 +498,7 @@ is_from(const struct node *n, struct slice key, const void *set)
 
 	if (later_parse(key, &later))
 		return find(found, later.index) != nullptr;
-	return group_key_parse(key.data, key.len, &k) &&
+	return group_key_parse_derived(key.data, key.len, &k) &&
 	       (find(found, k.job) != nullptr ||
 		find(found, find_sibling(key_table(n), &k)) != nullptr);
 }
@@ -538,7 +556,8 @@ derived_check_write(const struct node *n, struct slice key)
 	const struct keys *keys = key_table(n);
 	struct group_key k;
 
-	if (!group_key_parse(key.data, key.len, &k) || !has_group(keys, &k))
+	if (!group_key_parse_derived(key.data, key.len, &k) ||
+	    !has_group(keys, &k))
 		return DERIVED_WRITE_ALLOWED;
 	if (has_new_configuration(n))
 		return DERIVED_WRITE_WAITS;

@@ -6,8 +6,8 @@
  *   a copy        of the newest entry of a key (keep_keys.h), or under the key
  *                 of older entries (keep_older.h)
  *   a delivery    of a delayed entry (entry/later.h)
- *   a job's keys  its data when it is set aside or put back, and the last
- *                 message in its record (records/group_key.h)
+ *   a job's keys  its data when it is set aside or put back, the last message
+ *                 in its record, and its kept runs (records/group_key.h)
  *
  * Each of them may be the source of others. Only erasing needs them, which is
  * rare. So they are searched for only then, and remembered. */

@@ -41,6 +41,16 @@ class JobStatus:
     message: str
 
 
+@dataclass(frozen=True)
+class KeptRun:
+    """`out` is None unless all of it is kept."""
+
+    is_done: bool
+    attempt: int
+    out: bytes | None
+    errors: bytes
+
+
 def _reason_of(job: _c.FailedJob | _c.JobStatus) -> str:
     reasons = {_c.JOB_STATUS: f"status {job.number}", _c.JOB_SIGNAL: f"signal {job.number}",
                _c.JOB_STOPPED: "worker stopped", _c.JOB_LOST: "worker lost"}
@@ -60,6 +70,12 @@ def _status_of(job: _c.JobStatus) -> JobStatus:
                      reason=_reason_of(job), message=text_of(job.message))
 
 
+def _run_of(run: _c.KeptRun) -> KeptRun:
+    is_whole = run.out.data and run.out.cut == 0
+    return KeptRun(run.is_done, run.attempt, data_of(run.out.data, run.out.len) if is_whole else None,
+                   data_of(run.errors.data, run.errors.len))
+
+
 def _collect(convert: Callable[[Any], Any], jobs: list[Any],
              raised: list[BaseException]) -> Generator[bool, Any, None]:
     """The callback for the jobs. It is a generator for the reason in _connection.py."""
@@ -73,7 +89,7 @@ def _collect(convert: Callable[[Any], Any], jobs: list[Any],
     yield False
 
 
-def _gather(pool: Pool, function: Any, group: bytes | None, which: _c.FailedJobs | _c.Jobs,
+def _gather(pool: Pool, function: Any, group: bytes | None, which: _c.FailedJobs | _c.Jobs | _c.Runs,
             convert: Callable[[Any], Any], indexes: list[int] | None, *args: Any) -> list[Any]:
     """Call a function for some jobs, or for all if `indexes` is None. Return what it reports."""
     jobs: list[Any] = []
@@ -144,6 +160,11 @@ def read_jobs(pool: Pool, group: str, indexes: Iterable[int] | None,
     which = _c.Jobs(job=_c.JOB_STATUS_ROW(GeneratorType.send),
                     wait_ms=c_ms(wait, "wait", _c.FOREVER))
     return _gather(pool, lib.rk_group_jobs, name, which, _status_of, chosen, None)
+
+
+def read_runs(pool: Pool, group: str, index: int) -> list[KeptRun]:
+    which = _c.Runs(run=_c.KEPT_RUN(GeneratorType.send))
+    return _gather(pool, lib.rk_group_runs, c_text(group), which, _run_of, [_index_of(index)])
 
 
 def count_unfinished(pool: Pool, group: str) -> int:

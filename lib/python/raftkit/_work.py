@@ -93,11 +93,23 @@ class NoRetry(Exception):
         super().__init__(message)
 
 
-def _causes(error: Exception) -> list[Exception]:
+def _causes(error: BaseException) -> list[BaseException]:
     """The exception itself; or, for a group such as a TaskGroup raises, those in it."""
     if sys.version_info >= (3, 11) and isinstance(error, ExceptionGroup):
         return [cause for inner in error.exceptions for cause in _causes(inner)]
     return [error]
+
+
+def describe(error: BaseException, stores_message: bool) -> tuple[int, str]:
+    """The end and the message of a job that has raised `error`."""
+    causes = _causes(error)
+    is_final = any(isinstance(cause, NoRetry) for cause in causes)
+    # An exception may quote a password. Only the text of NoRetry was written to be stored.
+    shown = [stores_message or isinstance(cause, NoRetry) for cause in causes]
+    text = "; ".join(type(cause).__name__ + (f": {cause}".partition("\n")[0] if is_shown else "")
+                     for cause, is_shown in zip(causes, shown))
+    return (_c.JOB_NO_RETRY if is_final else _c.JOB_STATUS,
+            text if all(shown) else f"{text} (message=True stores the text)")
 
 
 class Job:
@@ -186,14 +198,17 @@ class Job:
         self._end(lib.rk_worker_failed, end, status, text, waits=waits)
 
     def _fail_with(self, error: Exception) -> None:
-        causes = _causes(error)
-        is_final = any(isinstance(cause, NoRetry) for cause in causes)
-        # An exception may quote a password. Only the text of NoRetry was written to be stored.
-        shown = [self._worker.stores_message or isinstance(c, NoRetry) for c in causes]
-        text = "; ".join(type(cause).__name__ + (f": {cause}".partition("\n")[0] if is_shown else "")
-                         for cause, is_shown in zip(causes, shown))
-        self._fail(_c.JOB_NO_RETRY if is_final else _c.JOB_STATUS, 1,
-                   text if all(shown) else f"{text} (message=True stores the text)")
+        end, text = describe(error, self._worker.stores_message)
+        self._fail(end, 1, text)
+
+    def _keep(self, run: _c.KeptRun) -> None:
+        """Keep the run, which has just ended. The job's outcome does not depend on that."""
+        with self.lock._mutex():
+            try:
+                if not self._has_ended():
+                    self._worker.call(lib.rk_worker_keep, byref(run))
+            except Error as error:
+                log().warning("the run of entry %d is not kept: %s", self.index, error.text)
 
     def __enter__(self) -> "Job":
         if self._has_ended():

@@ -157,7 +157,7 @@ lines_with_one_user_and_command_are_one_job(void **state)
 	assert_string_equal(t.name, "shop");
 	assert_string_equal(t.zone, "UTC");
 	assert_int_equal(t.grace_ms, 120 * MINUTE_MS);
-	assert_true(t.stores_message);
+	assert_true(t.wish.stores_message);
 	assert_int_equal(t.job_count, 2);
 	assert_int_equal(line->number, 9);
 	assert_string_equal(line->shell, "/bin/zsh");

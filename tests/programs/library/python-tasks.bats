@@ -1,0 +1,57 @@
+#!/usr/bin/env bats
+# python-tasks: raftkit.tasks; see task_calls.py.
+
+load examples
+
+call() { # FUNCTION
+	cluster_start 1
+	python3 "$BATS_TEST_DIRNAME/task_calls.py" "$1"
+}
+
+@test "tasks: a call gets its arguments, and its caller the value" {
+	call values
+}
+
+@test "tasks: each kind of failure is named, and an exception's text is not stored" {
+	call failures
+}
+
+@test "tasks: with message=True, the exception's text is stored" {
+	MESSAGE=1 call failures
+}
+
+@test "tasks: a job is tried again, and has only the traceback of its last try" {
+	TRIES=2 call tries
+}
+
+@test "tasks: a cancel withdraws a delayed job, and kills a running one with its child" {
+	call cancels
+}
+
+@test "tasks: SIGTERM lets a task finish, and a killed worker takes its tasks along" {
+	call stops
+}
+
+@test "tasks: a program with threads does not fork" {
+	call threads
+}
+
+@test "tasks: nor does a worker fork once its own threads have started" {
+	call forks
+}
+
+# Print the manual's Nth block of code.
+block_of_manual() { # N
+	awk -v n="$1" '/^```/ { fence++; next } fence == 2 * n - 1' "$ROOT/man/raftkit-tasks.7.md"
+}
+
+@test "tasks: the manual's worker and caller, as a limited client" {
+	SAFE=1 cluster_start 1
+	raft-cert -q client "$RAFT_TLS" shop --keys='shop/*'
+	block_of_manual 1 >shop.py
+	block_of_manual 2 >caller.py
+	RAFT_TLS=$RAFT_TLS/shop python3 shop.py 3>&- &
+	RAFT_TLS=$RAFT_TLS/shop python3 caller.py | diff - <(block_of_manual 3)
+	kill $!
+	wait $!
+}
