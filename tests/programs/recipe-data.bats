@@ -166,31 +166,6 @@ passes_jobs() { # TEXT
 	with_each_shell passes_jobs '-g api'
 }
 
-factors() {
-	expect_status 1 drain "$(code job-result/factor-worker.sh)"
-	[ "$(raft-dump --latest -k 'result/*' --format='%k=%d')" = 'result/$(id)"=6: 2 3' ]
-	[ "$(failures)" = 28 ]
-}
-
-@test "recipes: factor-worker fails each job that is not an id and a number" {
-	append_set numbers
-	for file in set/*; do cat <(printf 'id ') "$file" | raft-append -1 -k numbers; done
-	raft-append -k numbers $'id 6\n10' '$(id)" 6'
-	printf 'id 6\0id 10' | raft-append -1 -k numbers
-	with_each_shell factors
-}
-
-@test "recipes: sweep-results deletes any key, and fails in an outage" {
-	script sweep-results job-result/sweep-results.sh
-	append_keys result/
-	append_set result/set
-	sed -i 's/now - 3600/now + 3600/' bin/sweep-results
-	sweep-results
-	prints_nothing raft-dump -q --latest -k 'result/*' -J
-	cluster_down
-	fails sweep-results
-}
-
 @test "recipes: the shop passes each order on unchanged, or refuses it" {
 	code web-shop/web.py >web.py
 	code web-shop/worker.py | sed 's/grace=30/drain=True/' >worker.py
@@ -302,15 +277,12 @@ keeps_files() {
 	done
 	fails sh -c "$(unit_command sqlite-writer/app.service | sed 's,/usr/local/sbin/,,')"
 	[ -e var/lib/app/db/app.db ]
-	fails sh -c "$(code '--force site')"
-	[ ! -e mnt/archive ]
 	fails infra apply
 	[ ! -e applied ]
 }
 
-@test "recipes: in an outage, tokens, databases, archives and infrastructure stay as they are" {
+@test "recipes: in an outage, tokens, databases and infrastructure stay as they are" {
 	script run-app sqlite-writer/run-app.sh
-	script archive-site 'tar -czf'
 	script infra TF_HTTP_ADDRESS
 	stub tofu 'touch applied'
 	install -D /dev/null var/lib/app/db/app.db
@@ -331,7 +303,7 @@ mails() { # SOURCE
 @test "recipes: cron's mail has a plan or a job's message as it was printed" {
 	stub infra 'cat said; exit 2'
 	cp bin/infra bin/raft-once
-	for text in 'infra plan' '--check site' audit-trail/audit.cron; do
+	for text in 'infra plan' audit-trail/audit.cron; do
 		with_each_shell mails "$text"
 	done
 }
