@@ -335,8 +335,32 @@ check_installation(struct explanation *e)
 
 /* ---- the users ---- */
 
-/* The results of a probe, as exit statuses. */
-enum access { ACCESS_GRANTED, ACCESS_REFUSED, ACCESS_UNKNOWN };
+/* The first three are the results of a probe, as exit statuses. */
+enum access {
+	ACCESS_GRANTED,
+	ACCESS_REFUSED,
+	ACCESS_UNKNOWN,
+	ACCESS_UNCHECKED
+};
+
+static const char *const access_name[] = {
+	[ACCESS_GRANTED] = "granted",
+	[ACCESS_REFUSED] = "refused",
+	[ACCESS_UNKNOWN] = "unknown",
+	[ACCESS_UNCHECKED] = "unchecked",
+};
+
+/* The pattern that the line's user needs. */
+static struct store_key
+needed_keys(const struct crontab *t, const struct crontab_line *line)
+{
+	struct store_key keys;
+
+	snprintf(keys.text, sizeof keys.text, "%s/%s%s*", t->name,
+		 line->kind == LINE_DUTY ? "" : line->user,
+		 line->kind == LINE_DUTY ? "" : "/");
+	return keys;
+}
 
 /* Take on the user and the settings that the line's call will have. */
 static bool
@@ -406,10 +430,12 @@ probe(struct explanation *e, const struct crontab_line *line,
 	const bool has_file = file != nullptr && path_exists(file);
 	struct rk_error err;
 	enum rk_code rc;
+	bool is_refused;
 
 	if (!become(e, line, user))
 		return ACCESS_GRANTED;
-	if (has_file && faccessat(AT_FDCWD, file, R_OK, AT_EACCESS) < 0)
+	if (has_file && !e->cmd->json &&
+	    faccessat(AT_FDCWD, file, R_OK, AT_EACCESS) < 0)
 		complain(e,
 			 "%s cannot read %s\n  let all users read the file; "
 			 "if its directory is closed to them, move the file to "
@@ -419,20 +445,19 @@ probe(struct explanation *e, const struct crontab_line *line,
 	rc = e->is_cluster_silent || line->kind == LINE_REBOOT
 		     ? STORE_CHANGED
 		     : try_write(e, line, &err);
-	if (rc == RK_DENIED || rc == RK_USAGE)
+	is_refused = rc == RK_DENIED || rc == RK_USAGE;
+	if (is_refused && !e->cmd->json)
 		complain(e,
 			 "%s lacks access to the cluster: %s\n  give it the "
-			 "keys "
-			 "'%s/%s%s*'; see \"Other users\" in raft-once(1)",
-			 line->user, err.text, e->crontab.name,
-			 line->kind == LINE_DUTY ? "" : line->user,
-			 line->kind == LINE_DUTY ? "" : "/");
-	if (e->has_problem)
+			 "keys '%s'; see \"Other users\" in raft-once(1)",
+			 line->user, err.text,
+			 needed_keys(&e->crontab, line).text);
+	if (is_refused || e->has_problem)
 		return ACCESS_REFUSED;
 	return rc == STORE_CHANGED ? ACCESS_GRANTED : ACCESS_UNKNOWN;
 }
 
-static void
+static enum access
 check_access(struct explanation *e, const struct crontab_line *line,
 	     const struct passwd *user)
 {
@@ -442,14 +467,14 @@ check_access(struct explanation *e, const struct crontab_line *line,
 	if (geteuid() != 0 && user->pw_uid != geteuid()) {
 		cmd_note(e->cmd, "only root can check the access of %s",
 			 line->user);
-		return;
+		return ACCESS_UNCHECKED;
 	}
 	if (!source_is_trusted(&e->crontab, user->pw_uid)) {
 		cmd_note(e->cmd,
 			 "the access of %s is not checked, as other users can "
 			 "write the file",
 			 line->user);
-		return;
+		return ACCESS_UNCHECKED;
 	}
 	pid = fork();
 	if (pid == 0) {
@@ -458,12 +483,33 @@ check_access(struct explanation *e, const struct crontab_line *line,
 	}
 	if (pid > 0 && waitpid(pid, &status, 0) == pid && WIFEXITED(status) &&
 	    WEXITSTATUS(status) != ACCESS_UNKNOWN) {
-		e->has_problem |= WEXITSTATUS(status) == ACCESS_REFUSED;
-		return;
+		if (WEXITSTATUS(status) == ACCESS_REFUSED)
+			return ACCESS_REFUSED;
+		return e->is_cluster_silent ? ACCESS_UNKNOWN : ACCESS_GRANTED;
 	}
 	e->is_cluster_silent = true;
 	cmd_note(e->cmd, "the cluster does not answer, so the users' access to "
 			 "it was not checked");
+	return ACCESS_UNKNOWN;
+}
+
+static void
+report_access(struct explanation *e, const struct crontab_line *line,
+	      enum access access)
+{
+	struct table table = {.is_json = true};
+
+	if (!e->cmd->json) {
+		e->has_problem |= access == ACCESS_REFUSED;
+	} else if (line->kind != LINE_REBOOT) {
+		table_text(&table, "user", nullptr, 0, line->user);
+		table_text(&table, "keys", nullptr, 0,
+			   needed_keys(&e->crontab, line).text);
+		table_text(&table, "access", nullptr, 0, access_name[access]);
+		table_end_row(&table);
+		table_flush(&table);
+		cmd_flush();
+	}
 }
 
 /* Whether an earlier line has had the same check. */
@@ -494,8 +540,39 @@ check_users(struct explanation *e)
 			complain(e, "line %u: this host has no user \"%.40s\"",
 				 line->number, line->user);
 		else if (line->kind != LINE_LOCAL && t->name[0] != '\0')
-			check_access(e, line, user);
+			report_access(e, line, check_access(e, line, user));
 	}
+}
+
+/* With -J, only a fault that stops a job is a problem. */
+static void
+list_users(struct explanation *e)
+{
+	const struct crontab *const t = &e->crontab;
+
+	for (size_t i = 0; i < t->fault_count; i++) {
+		if (t->faults[i].reach != FAULT_REMARK)
+			complain(e, "%s", t->faults[i].text);
+	}
+	check_users(e);
+}
+
+static void
+explain_all(struct explanation *e)
+{
+	e->is_installed = e->path == nullptr ||
+			  cron_spool_owner(e->path) != nullptr ||
+			  cron_find_installed(e->path, &e->installed);
+	show_lines(&e->crontab);
+	if (e->is_installed)
+		check_installation(e);
+	else
+		puts("\nThis file is not installed, so cron does not read it.");
+	cmd_flush();
+	check_lines(e);
+	if (e->crontab.duty != nullptr)
+		check_intent(e);
+	check_users(e);
 }
 
 int
@@ -509,18 +586,10 @@ explain_main(struct cmd *c, const char *path)
 			 path != nullptr ? path : "your crontab", err.text);
 		return RK_FAILED;
 	}
-	e.is_installed = path == nullptr || cron_spool_owner(path) != nullptr ||
-			 cron_find_installed(path, &e.installed);
-	show_lines(&e.crontab);
-	if (e.is_installed)
-		check_installation(&e);
+	if (c->json)
+		list_users(&e);
 	else
-		puts("\nThis file is not installed, so cron does not read it.");
-	cmd_flush();
-	check_lines(&e);
-	if (e.crontab.duty != nullptr)
-		check_intent(&e);
-	check_users(&e);
+		explain_all(&e);
 	crontab_close(&e.crontab);
 	return e.has_problem ? RK_FAILED : RK_OK;
 }
