@@ -14,6 +14,7 @@ Make this host a member or a client of a cluster. Each command may be repeated.
   join INVITATION          become a member; - reads the invitation
   client INVITATION        become a client; - reads the invitation
   invite [CLIENT]          print an invitation for a member, or for a client
+  crontab FILE             give the users of a shared crontab access
   remove ID                remove a member, and revoke its certificate
   restore BACKUP           begin a cluster with the entries of a backup
   authority save|load|drop print the CA's key, read it, or give it up
@@ -69,6 +70,7 @@ as_member() { # COMMAND...
 . cmd/setup/new.sh
 . cmd/setup/join.sh
 . cmd/setup/leave.sh
+. cmd/setup/crontab.sh
 
 # ---- the command line ----
 
@@ -78,9 +80,9 @@ complete_words() { # WORD...
 	case $count:$first:$1 in
 	*:*:-*) printf '%s\n' --address= --share-key --authority= --witness --replace --for= \
 		--scope= --keys= --user= --quiet --help --version ;;
-	1:*) printf '%s\n' new join client invite remove restore authority reset ;;
+	1:*) printf '%s\n' new join client invite crontab remove restore authority reset ;;
 	*:authority:*) printf '%s\n' save load drop ;;
-	*:restore:*) echo FILE ;;
+	*:restore:* | *:crontab:*) echo FILE ;;
 	esac
 }
 
@@ -144,8 +146,8 @@ unset RAFT_ENDPOINTS RAFT_CLUSTER RAFT_TLS RAFT_TOKEN_FILE RAFT_TIMEOUT
 export RAFT_CONFIG=''
 case $command:$# in
 new:0 | restore:1) do_new "$@" ;;
-join:1 | client:1 | invite:[01] | remove:1 | authority:1 | reset:0) "do_$command" "$@" ;;
-new:* | restore:* | join:* | client:* | invite:* | remove:* | authority:* | reset:*)
+join:1 | client:1 | invite:[01] | crontab:1 | remove:1 | authority:1 | reset:0) "do_$command" "$@" ;;
+new:* | restore:* | join:* | client:* | invite:* | crontab:* | remove:* | authority:* | reset:*)
 	usage_error "$command: wrong number of arguments"
 	;;
 # It may be an invitation, so it is not repeated.

@@ -18,6 +18,7 @@ refuses() { # TEXT ARG...
 	refuses '--witness is for: join' new --witness
 	refuses '--replace is for: join' client --replace -
 	refuses 'join: wrong number of arguments' join
+	refuses 'crontab: wrong number of arguments' crontab
 }
 
 @test "raft-setup: an unknown command is not repeated, as it may be an invitation" {

@@ -171,16 +171,24 @@ site_begin() { # TIME
 	follow_setup DESCRIPTION
 }
 
-# The commands of raft-once(1), on all members' hosts.
-admit() { # USER...
+# The command of raft-once(1), on all members' hosts: for the installed crontab, or for one that
+# has only these users.
+admit() { # [USER...]
 	# shellcheck disable=SC2034 # commands_of reads it.
-	local PAGES=("$SOURCES/man/raft-once.1.md") command host user
+	local PAGES=("$SOURCES/man/raft-once.1.md") command host
 	command=$(commands_of 'Other users' | tr -d '\0')
-	for host in host1 host2 host3; do
-		for user; do
-			on "$host" "$(sed "s/^host1# //; s/backup/$user/g; s/host1/$host/" <<<"$command")"
-		done
-	done
+	if [ $# -gt 0 ]; then
+		crontab_with shop root "$@" >mnt/admitted
+		command=${command/\/etc\/cron.d\/shop//mnt/admitted}
+	fi
+	for host in host1 host2 host3; do on "$host" "${command#host1# }"; done
+}
+
+# Print a crontab with a job for each USER.
+crontab_with() { # NAME USER-OF-THE-DUTY USER...
+	printf '%s\n' SHELL=/usr/local/bin/raft-once "RAFT_CRONTAB=/etc/cron.d/$1" \
+		"* * * * * $2 raft-once --crontab $1"
+	printf '* * * * * %s true\n' "${@:3}"
 }
 
 # Install a crontab with the three lines, and the jobs of standard input.

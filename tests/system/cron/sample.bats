@@ -12,7 +12,7 @@ load site
 		install_crontab
 		on host1 '! raft-once --explain /etc/cron.d/shop 2>/mnt/said'
 		[ "$(grep -o '[a-z-]* lacks access' mnt/said | cut -d ' ' -f 1 | xargs)" = 'backup www-data postgres' ]
-		admit backup www-data postgres
+		admit
 		# By the hosts' clock, the file was installed long ago.
 		on host2 '! raft-once --explain /etc/cron.d/shop 2>/mnt/said'
 		[ "$(grep -c '^raft-once' mnt/said)" -eq 1 ]
