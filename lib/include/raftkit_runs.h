@@ -24,6 +24,7 @@ struct rk_output {
 	const void *data; /* NULL: it is not kept, which differs from empty. */
 	size_t len;
 	uint64_t cut; /* The bytes before `data` that were dropped. */
+	uint64_t spare[8];
 };
 
 struct rk_kept_run {

@@ -81,9 +81,8 @@ bench-peers:
 
 RQ_ROOT = $(abspath build/conda/rq)
 bench-tasks: all
-	@[ -e $(RQ_ROOT)/bin/rq ] || { \
-		micromamba create -q -y -p $(RQ_ROOT) -c conda-forge python pip valkey-server && \
-		$(RQ_ROOT)/bin/python3 -m pip install -q --root-user-action=ignore rq; }
+	@[ -e $(RQ_ROOT)/bin/rq ] || \
+		micromamba create -q -y -p $(RQ_ROOT) -c conda-forge rq valkey-server
 	@PATH=$(abspath $B/bin):$(RQ_ROOT)/bin:$$PATH LD_LIBRARY_PATH=$(abspath $B/lib) \
 		PYTHONPATH=lib/python python3 -B tests/bench/tasks.py $(or $(ROUNDS),3)
 

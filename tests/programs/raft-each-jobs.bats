@@ -316,7 +316,7 @@ await_ends_with() { # STATUS
 
 forget_all() {
 	raft-each -q -g g -k jobs --drain -- true
-	raft-forget -q --yes --before="$(raft-append -k other x)" "$@"
+	raft-forget -q --yes --before="$(raft-append -k other x)"
 }
 
 # Let the group forget how all jobs so far have ended.

@@ -71,7 +71,9 @@ put_run(struct bytes *out, const char *key, const struct rk_kept_run *r)
 static enum rk_code
 check_run(const char *key, const struct rk_kept_run *r, struct rk_error *err)
 {
-	if (error_check_spare(r->spare, "rk_kept_run", err))
+	if (error_check_spare(r->spare, "rk_kept_run", err) ||
+	    error_check_spare(r->out.spare, "rk_output", err) ||
+	    error_check_spare(r->errors.spare, "rk_output", err))
 		return err->code;
 	if (key == nullptr || strncmp(key, KEY_RUNS, strlen(KEY_RUNS)) != 0)
 		return error_set(err, RK_USAGE,
@@ -130,8 +132,9 @@ take_output(const json_t *head, const char *name, const char *cut_name,
 		return true;
 	if (len > rest->len)
 		return false;
-	*o = (struct rk_output){rest->data, (size_t)len,
-				take_number(head, cut_name)};
+	*o = (struct rk_output){.data = rest->data,
+				.len = (size_t)len,
+				.cut = take_number(head, cut_name)};
 	*rest = (struct slice){rest->data + o->len, rest->len - o->len};
 	return true;
 }

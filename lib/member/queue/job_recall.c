@@ -95,8 +95,10 @@ note_entry(const struct job_recall *r, struct job_source *s)
 	if (line->key.len == 0 || line_is_marked(s->records.text, line) ||
 	    !group_key_parse(key, line_key(line, key), &k) ||
 	    k.group_len != strlen(group) ||
-	    memcmp(k.group, group, k.group_len) != 0 ||
-	    (t = trace_of(r, k.job)) == nullptr)
+	    memcmp(k.group, group, k.group_len) != 0)
+		return;
+	t = trace_of(r, k.job);
+	if (t == nullptr)
 		return;
 	if (k.kind == GROUP_KEY_RETRY)
 		t->copy_gone = gone;

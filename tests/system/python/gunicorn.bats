@@ -10,7 +10,7 @@ load ../../programs/library/examples
 	python3 "$calls/task_calls.py" worker 3>&- &
 	worker=$!
 	# The application has used the cluster before gunicorn forks.
-	ENQUEUES_EARLY=1 python3 -m gunicorn --preload --workers=3 --threads=4 --pythonpath="$calls" \
+	ENQUEUES_EARLY=1 "$GUNICORN" --preload --workers=3 --threads=4 --pythonpath="$calls" \
 		--bind="127.0.0.1:$port" task_calls:application 3>&- &
 	server=$!
 	wait_for curl -fs "127.0.0.1:$port/0"

@@ -12,7 +12,7 @@ static void
 evidence_gives_the_end(void **state)
 {
 	static const struct {
-		unsigned facts;
+		uint64_t facts;
 		struct job_trace trace;
 		enum job_state end;
 	} cases[] = {
