@@ -43,8 +43,6 @@ struct rk_kept_run {
 	uint64_t spare[8];
 };
 
-/* ---- The runs of a queue ---- */
-
 /* Keep the run of the worker's current job, which has ended just now. Call this
  * before rk_worker_done() or rk_worker_failed(), and set only the fields
  * `took_ms` and from `is_done` on. This costs a commit, and keeps trying while
@@ -74,11 +72,10 @@ struct rk_runs {
 RK_CALL rk_group_runs(struct rk_client *c, const char *group,
 		      const struct rk_runs *which, struct rk_error *err);
 
-/* ---- Single entries ---- */
-
-/* Append a run under `key`, which begins with `@run/`, and delete that key. The
- * request has low priority, and `only_if` is as in struct rk_keyed. An empty
- * `host` stands for this host. After RK_UNKNOWN, the call can be repeated. */
+/* Keep a run that is not a worker's: append it under `key`, which begins with
+ * `@run/`, and delete that key. The request has low priority, and `only_if` is
+ * as in struct rk_keyed. An empty `host` stands for this host. After
+ * RK_UNKNOWN, the call can be repeated. */
 RK_CALL rk_client_keep_run(struct rk_client *c, const char *key,
 			   const char *only_if, const struct rk_kept_run *run,
 			   struct rk_error *err);

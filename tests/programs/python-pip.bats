@@ -71,5 +71,5 @@ import_fails() { # TEXT
 	import_fails 'undefined symbol'
 	# The library of 0.7.0.
 	echo 'int rk_follower_open_skipping;' | cc -shared -o libraftkit.so.0 -x c -
-	import_fails 'rk_group_discard'
+	import_fails 'rk_group_runs'
 }

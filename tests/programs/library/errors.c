@@ -25,6 +25,7 @@
 #include "raftkit_member.h"
 #include "raftkit_queue.h"
 #include "raftkit_recent.h"
+#include "raftkit_runs.h"
 #include "raftkit_work.h"
 #include "raftkit_worker.h"
 
@@ -179,9 +180,17 @@ use_threads(struct rk_client *c)
 	rk_follower_close(follower);
 }
 
+static bool
+ignore_run(void *, const struct rk_kept_run *)
+{
+	return true;
+}
+
 static void
 work(struct rk_client *c)
 {
+	const struct rk_kept_run run = {.is_done = true};
+	const struct rk_runs runs = {.run = ignore_run};
 	const struct rk_worker_options options = {};
 	const struct rk_worker_options idle = {.key = "no-jobs"};
 	const struct rk_failed_jobs every = {};
@@ -192,6 +201,9 @@ work(struct rk_client *c)
 
 	KEPT(rk_worker_open(c, "group", &options, &w, e));
 	KEPT(rk_worker_next(c, w, RK_WORKER_FOREVER, &job, e));
+	KEPT(rk_worker_keep(c, w, &run, e));
+	KEPT(rk_client_keep_run(c, "@run/@once/job", nullptr, &run, e));
+	KEPT(rk_group_runs(c, "group", &runs, e));
 	KEPT(rk_worker_done(c, w, e));
 	KEPT(rk_worker_flush(c, w, e));
 	KEPT(rk_worker_next(c, w, RK_WORKER_FOREVER, &job, e));
