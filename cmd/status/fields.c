@@ -46,9 +46,9 @@ static const struct object {
 	 "position left "
 	 "failed last_failure oldest moved paused needs workers workers.# "
 	 "claims claims.# running running.# retrying retrying.# last_failed "
-	 "unstarted warn_after_ms problems problems.#"},
+	 "unstarted warn_after_ms cancelled unclaimed problems problems.#"},
 	{FIELDS_WORK, "workers.#.", "host pid failing"},
-	{FIELDS_WORK, "claims.#.", "index last host pid"},
+	{FIELDS_WORK, "claims.#.", "index last host pid cancelling"},
 	{FIELDS_WORK, "running.#.", "index host pid since"},
 	{FIELDS_WORK, "retrying.#.", "index host pid tries end message stuck"},
 	{FIELDS_WORK, "last_failed.", "index host pid tries end message"},

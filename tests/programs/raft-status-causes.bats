@@ -40,6 +40,31 @@ metric() { # NAME
 	queue ".left == 3 and (.running | map(.index) == [$first, $second])"
 }
 
+@test "causes: cancelled jobs are counted, and a job that a worker has does not wait" {
+	local first second
+	first=$(raft-append -k jobs a)
+	second=$(raft-append -k jobs b)
+	start_worker --no-newline -- sh -c "trap '' TERM; $WAIT"
+	wait_for queue '.running | length == 1'
+	queue '.cancelled == 0 and .unclaimed > .oldest and .claims[0].cancelling == false'
+	raft-each -g g --cancel "$second"
+	queue '.cancelled == 1 and .left == 1 and .unclaimed == null'
+	curl -sSf -X POST "$(url_of 1)/v1/jobs/g?do=cancel&index=$first"
+	queue '.cancelled == 1 and .claims[0].cancelling'
+	kill -KILL "$worker"
+	touch go
+}
+
+@test "causes: a job that is given back, or waits for another try, is unclaimed" {
+	add a
+	start_worker --no-newline -- sh -c "$WAIT"
+	wait_for queue '.running | length == 1'
+	kill "$worker"
+	wait_for queue '.workers == [] and .unclaimed != null and .unclaimed == .oldest'
+	start_worker --tries=2 --backoff=1h --no-newline -- false
+	wait_for queue '.retrying != [] and .claims == [] and .unclaimed != null'
+}
+
 @test "causes: a killed job counts as one lost run, and not as a running one" {
 	add a
 	start_worker --ttl=5s --no-newline -- sh -c "$WAIT"

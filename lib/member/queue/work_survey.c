@@ -142,7 +142,7 @@ count_claimed(struct node *n, struct queue *q, struct rk_error *err)
 
 	if (p->range == 0) {
 		q->counted_position = UINT64_MAX;
-		q->claimed = 0;
+		q->claimed = q->free_ms = 0;
 	}
 	if (p->range == q->head.range_count || !q->has_selection) {
 		q->counted_position = q->position.entry.index;
@@ -157,6 +157,8 @@ count_claimed(struct node *n, struct queue *q, struct rk_error *err)
 		return RK_OK;
 	if (q->claimed == 0)
 		q->claimed_ms = p->backlog.oldest_ms;
+	if (r->worker == 0 && q->free_ms == 0 && p->backlog.count > 0)
+		q->free_ms = p->backlog.oldest_ms;
 	q->claimed += p->backlog.count;
 	p->backlog = (struct backlog){};
 	p->range++;

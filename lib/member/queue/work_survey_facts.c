@@ -78,6 +78,18 @@ facts_ready_ms(const struct queue *q)
 	return first_ms(q, q->sums.ready_ms, q->sums.is_copy_ready);
 }
 
+uint64_t
+facts_unclaimed_ms(const struct queue *q)
+{
+	uint64_t time_ms = q->sums.unclaimed_ms;
+
+	if (facts_left(q) == SURVEY_UNKNOWN)
+		return SURVEY_UNKNOWN;
+	if (q->free_ms != 0)
+		time_ms = earlier(time_ms, q->free_ms);
+	return count_new(q) > 0 ? earlier(time_ms, q->rest.oldest_ms) : time_ms;
+}
+
 enum queue_loss
 facts_loss(const struct survey *s, const struct queue *q, bool has_workers)
 {

@@ -69,6 +69,7 @@ struct row_sums {
 	/* As in struct queue_facts. */
 	uint64_t retried, newly_retried, long_retried, most_tries;
 	uint64_t waiting_ms, ready_ms;
+	uint64_t unclaimed_ms; /* Of the waiting jobs that are in no range. */
 	/* A job without a first failure waits since its copy was written. */
 	struct job_row oldest_copy;
 	bool is_copy_ready;    /* One of those jobs has no backoff. */
@@ -93,7 +94,7 @@ struct queue {
 	size_t *lease_order;        /* Their numbers, sorted by name. */
 	size_t lease_count;
 	bool is_paused;
-	uint64_t waiting, failed;
+	uint64_t waiting, failed, cancelled;
 	struct row_sums sums;
 	struct queue_job *jobs; /* Ascending. */
 	size_t job_count, job_cap;
@@ -106,6 +107,7 @@ struct queue {
 	struct selection selection;
 	uint64_t claimed; /* The jobs in the ranges that are not due. */
 	uint64_t claimed_ms;
+	uint64_t free_ms;    /* Of the first job in a free range; or 0. */
 	rk_index rest_from;  /* No job before it is new. */
 	struct backlog rest; /* The jobs from `rest_from` on. */
 };
@@ -182,6 +184,9 @@ uint64_t facts_left(const struct queue *q);
  * are SURVEY_UNKNOWN if there is no such job. */
 uint64_t facts_oldest_ms(const struct queue *q);
 uint64_t facts_ready_ms(const struct queue *q);
+
+/* Like facts_oldest_ms(), for the jobs that no worker has claimed. */
+uint64_t facts_unclaimed_ms(const struct queue *q);
 
 enum queue_loss {
 	LOSS_NONE,

@@ -42,7 +42,8 @@ forget_copy(struct queue *q)
 	q->leases = nullptr;
 	q->lease_order = nullptr;
 	q->sums = (struct row_sums){.waiting_ms = SURVEY_UNKNOWN,
-				    .ready_ms = SURVEY_UNKNOWN};
+				    .ready_ms = SURVEY_UNKNOWN,
+				    .unclaimed_ms = SURVEY_UNKNOWN};
 }
 
 static void
@@ -291,11 +292,14 @@ add_waiting(const struct copying *c, const struct job_row *row,
 {
 	struct row_sums *const s = &c->queue->sums;
 	const bool goes_by_copy = row->first_ms == 0 && row->copy != 0;
+	const uint64_t since_ms =
+		row->first_ms != 0 ? row->first_ms : row->due_ms;
 
 	s->also_in_head += r != nullptr && !r->is_due;
+	if (r == nullptr)
+		lower(&s->unclaimed_ms, since_ms);
 	if (!goes_by_copy) {
-		lower(&s->waiting_ms,
-		      row->first_ms != 0 ? row->first_ms : row->due_ms);
+		lower(&s->waiting_ms, since_ms);
 	} else if (s->oldest_copy.job == 0 || row->copy < s->oldest_copy.copy) {
 		s->oldest_copy = *row;
 	}
@@ -391,6 +395,7 @@ finish(const struct copying *c)
 	q->head = queue_head_copy(&g->head);
 	q->is_paused = g->is_paused;
 	q->waiting = g->rows.counts[ROW_WAITING];
+	q->cancelled = g->rows.counts[ROW_CANCELLED];
 	q->failed = failed > q->sums.failed_earlier
 			    ? failed - q->sums.failed_earlier
 			    : 0;

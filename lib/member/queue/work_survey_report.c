@@ -246,6 +246,7 @@ put_claims(struct bytes *out, const struct queue *q)
 		json_put_u64(out, "index", r->first);
 		json_put_u64(out, "last", r->last);
 		put_worker(out, l);
+		json_put_bool(out, "cancelling", r->is_cancelled);
 		bytes_append_char(out, '}');
 	}
 	bytes_append_char(out, ']');
@@ -399,6 +400,8 @@ put_queue(const struct report *p, size_t i)
 	survey_put_number(out, "warn_after_ms",
 			  c.facts.has_limit ? c.facts.limit_ms
 					    : SURVEY_UNKNOWN);
+	json_put_u64(out, "cancelled", q->cancelled);
+	survey_put_time(out, "unclaimed", facts_unclaimed_ms(q));
 	problems_put_queue(out, q, &c, p->now_ms);
 }
 
