@@ -123,7 +123,7 @@ metric() { # NAME
 }
 
 @test "causes: a failure without its output names the host, and --message" {
-	local hint="look for the output on $HOSTNAME, or let"
+	local hint="no error message was stored. Look for it on $HOSTNAME, or add --message to"
 	run -3 raft-once quiet -- sh -c 'echo why >&2; exit 3'
 	run -137 raft-once killed -- sh -c 'kill -9 $$'
 	run -3 raft-once --message told -- sh -c 'echo why >&2; exit 3'
@@ -133,8 +133,8 @@ metric() { # NAME
 	raft-status --work -J | holds -s 'map(select(.problems[0].advice[0].purpose |
 		contains("--message")).name) | sort == ["killed", "quiet", "quiet"]'
 	run -1 raft-status --work
-	[[ $output == *"job quiet: FAILED, status 3 on $HOSTNAME"$'\n'"  $hint raft-once --message "* ]]
-	[[ $output == *"failed with status 3 on $HOSTNAME"$'\n'"  $hint raft-each --message "* ]]
+	[[ $output == *"job quiet: FAILED, status 3 on $HOSTNAME"$'\n'"  $hint raft-once. To see its runs: "* ]]
+	[[ $output == *"failed with status 3 on $HOSTNAME"$'\n'"  $hint raft-each. To list them: "* ]]
 	start_worker --tries=1000 --no-newline -- false
 	wait_for queue '.problems[0] | .kind == "stuck" and (.advice[0].purpose | contains("--message"))'
 }

@@ -1,6 +1,7 @@
 /* work_survey_problems.c - write the findings about a job or a queue: what is
  * wrong, the best cause that is known, and what to type. */
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -27,7 +28,7 @@ struct problem_text {
 	struct bytes text;
 	char message[RUN_MESSAGE_BYTES + 1];
 	struct bytes advice; /* A JSON array without its end. */
-	struct bytes remark; /* It goes before the next advice's purpose. */
+	struct bytes remark; /* Sentences before the next advice's purpose. */
 };
 
 static struct problem_text
@@ -80,6 +81,7 @@ static void
 advise(struct problem_text *t, const char *purpose, const char *program,
        const char *argument)
 {
+	const size_t remark_len = t->remark.len;
 	struct bytes command = {};
 	char word[WORD_BYTES];
 
@@ -89,6 +91,8 @@ advise(struct problem_text *t, const char *purpose, const char *program,
 			     rk_shell_word(argument, word, sizeof word));
 	bytes_append_char(&command, '\0');
 	bytes_append(&t->remark, purpose, strlen(purpose) + 1);
+	if (remark_len > 0)
+		t->remark.data[remark_len] = (uint8_t)toupper(purpose[0]);
 	json_put_open(&t->advice, nullptr, '{');
 	survey_put_text(&t->advice, "purpose", (const char *)t->remark.data);
 	survey_put_text(&t->advice, "command", (const char *)command.data);
@@ -102,8 +106,8 @@ static void
 refer_to_host(struct problem_text *t, const char *host, const char *program)
 {
 	bytes_printf(&t->remark,
-		     "look for the output on %s, or let %s --message store its "
-		     "end; ",
+		     "no error message was stored. Look for it on %s, or add "
+		     "--message to %s. ",
 		     host[0] != '\0' ? host : "its host", program);
 }
 
@@ -189,7 +193,6 @@ advise_on_job(struct problem_text *t, const struct job_facts *j,
 	const bool needs_force = t->finding->kind == FINDING_FAILED
 					 ? run->every_ms != 0 || has_schedule
 					 : is_late && has_schedule;
-	char key[2 * LIMIT_KEY_BYTES];
 
 	if (t->finding->kind == FINDING_UNREADABLE) {
 		advise(t,
@@ -210,12 +213,12 @@ advise_on_job(struct problem_text *t, const struct job_facts *j,
 		       "pgrep -a raft-once", nullptr);
 		return;
 	}
-	snprintf(key, sizeof key, KEY_JOBS "%s", t->name);
 	advise(t,
 	       is_late ? "if it may be that late, give it a longer --grace; to "
 			 "see its runs"
 		       : "to see its runs",
-	       "raft-dump -k", key);
+	       t->name[0] == '-' ? "raft-once --runs --" : "raft-once --runs",
+	       t->name);
 	if (needs_force && !judge_is_running(j) &&
 	    run_record_is_of_crontab(run))
 		advise(t,

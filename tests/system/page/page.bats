@@ -161,7 +161,7 @@ argument_of() { # N
 	shows '#locks' 'reboot web3 held until back'
 	wait_for shows '#newest-keys' "</script>$tag\\x1b[31m"
 	wait_for shows '#newest-entries' '\xff\xfe'
-	[ "$(argument_of 0)" = "@once/$name" ]
+	[ "$(argument_of 0)" = "$name" ]
 	[ "$(argument_of 1)" = "$name" ]
 	[ "$(argument_of 2)" = "${name//\//}" ]
 	[ "$(argument_of 3)" = "${name//\//}" ]

@@ -170,7 +170,7 @@ is_healthy() {
 	add a
 	expect_status 1 each --drain --no-newline -- false
 	is_sick RaftkitQueueJobsFailed 'queue g: 1 failed job; *--failed -g g; *--retry -g g' '1 entry failed'
-	shows '#to-do' "look for the output on $HOSTNAME, or let raft-each --message"
+	shows '#to-do' "Look for it on $HOSTNAME, or add --message to raft-each. To list them:"
 }
 
 @test "site: the daily drain has stopped" {
