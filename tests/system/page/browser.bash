@@ -79,6 +79,27 @@ shows() { # SELECTOR TEXT
 	[[ $(text_of "$1") == *"$2"* ]]
 }
 
+matches() { # SELECTOR REGEX
+	[[ $(text_of "$1") =~ $2 ]]
+}
+
+# Write a record as one of the programs would; raft-append refuses their keys.
+put() { # KEY DATA [TTL]
+	curl -sSf -X PUT --data-raw "$2" \
+		"$(url_of 1)/v1/keys/$(jq -rn --arg key "$1" '$key | @uri')?reserved=1${3:+&ttl=$3}"
+}
+
+screen() { # WIDTH light|dark
+	browser Emulation.setDeviceMetricsOverride \
+		"{\"width\":$1,\"height\":800,\"deviceScaleFactor\":1,\"mobile\":false}"
+	browser Emulation.setEmulatedMedia \
+		"{\"features\":[{\"name\":\"prefers-color-scheme\",\"value\":\"$2\"}]}"
+}
+
+fits() {
+	is_true 'document.documentElement.scrollWidth <= innerWidth'
+}
+
 # Open a URL, and wait until it is there.
 browse() { # URL
 	browser Page.navigate "{\"url\":\"$1\"}" >/dev/null
@@ -99,4 +120,33 @@ complaints() {
 	jq -c 'select(.method == "Log.entryAdded" and .params.entry.source != "network" or
 		.method == "Runtime.exceptionThrown" or
 		.method == "Runtime.consoleAPICalled")' "$BROWSER/events"
+}
+
+# Click the middle of an element with the mouse, so it must be visible.
+click() { # SELECTOR
+	local at type
+	at=$(in_page "(element => {
+		element.scrollIntoView({block: 'nearest'});
+		const {x, y, width, height} = element.getClientRects()[0];
+		return JSON.stringify({x: x + width / 2, y: y + height / 2}).slice(1, -1);
+	})(document.querySelector('$1'))")
+	for type in mousePressed mouseReleased; do
+		browser Input.dispatchMouseEvent "{\"type\":\"$type\",$at,\"button\":\"left\",\"clickCount\":1}"
+	done
+}
+
+close_dialog() {
+	click 'dialog button'
+	wait_for is_true '!document.querySelector("dialog").open'
+}
+
+# Run a check at the widths of a desktop and of a phone. It can read `width'.
+at_both_widths() { # COMMAND [ARG...]
+	local width
+	for width in 1280 390; do
+		screen "$width" light
+		"$@"
+		fits
+	done
+	prints_nothing complaints
 }

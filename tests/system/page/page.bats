@@ -22,27 +22,6 @@ origins() {
 		.map(entry => new URL(entry.name).origin))].join()'
 }
 
-matches() { # SELECTOR REGEX
-	[[ $(text_of "$1") =~ $2 ]]
-}
-
-# Write a record as one of the programs would; raft-append refuses their keys.
-put() { # KEY DATA [TTL]
-	curl -sSf -X PUT --data-raw "$2" \
-		"$(url_of 1)/v1/keys/$(jq -rn --arg key "$1" '$key | @uri')?reserved=1${3:+&ttl=$3}"
-}
-
-screen() { # WIDTH light|dark
-	browser Emulation.setDeviceMetricsOverride \
-		"{\"width\":$1,\"height\":800,\"deviceScaleFactor\":1,\"mobile\":false}"
-	browser Emulation.setEmulatedMedia \
-		"{\"features\":[{\"name\":\"prefers-color-scheme\",\"value\":\"$2\"}]}"
-}
-
-fits() {
-	is_true 'document.documentElement.scrollWidth <= innerWidth'
-}
-
 @test "page: it shows the work, and follows the cluster until that stops" {
 	local leader id others=()
 	cluster_start 3 "$STEADY"

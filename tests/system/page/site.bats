@@ -169,7 +169,7 @@ is_healthy() {
 @test "site: a job of a queue has failed" {
 	add a
 	expect_status 1 each --drain --no-newline -- false
-	is_sick RaftkitQueueJobsFailed 'queue g: 1 failed job; *--failed -g g; *--retry -g g' '1 entry failed'
+	is_sick RaftkitQueueJobsFailed 'queue g: 1 failed job; *--failed -g g; *--retry -g g' '1 job failed'
 	shows '#to-do' "Look for it on $HOSTNAME, or add --message to raft-each. To list them:"
 }
 

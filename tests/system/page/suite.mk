@@ -1,6 +1,6 @@
 # suite.mk - the page at GET / in a real browser
 # SOME= takes that many files, which SEED= chooses.
-PAGE_TESTS = $(patsubst %,tests/system/page/%.bats,page trouble site entries verdict)
+PAGE_TESTS = $(patsubst %,tests/system/page/%.bats,page trouble site entries verdict runs work)
 
 check-page:
 	@sh tests/tools/deps.sh build test full page alerts
