@@ -301,6 +301,9 @@ find_last_run(struct reading *r, rk_index *run, struct rk_error *err)
 struct wanted_output {
 	const struct cmd *cmd;
 	rk_index run;
+	/* The start of the run may be before this index, and forgotten. `run`
+	 * is then a later record of it. */
+	rk_index first;
 	bool is_printed;
 };
 
@@ -310,7 +313,8 @@ on_kept_run(void *user, const struct rk_entry *entry)
 	struct wanted_output *const w = user;
 	struct rk_kept_run run;
 
-	if (!rk_entry_run(entry, &run) || run.job != w->run ||
+	if (!rk_entry_run(entry, &run) ||
+	    (run.job != w->run && run.job >= w->first) ||
 	    (run.out.data == nullptr && run.errors.data == nullptr))
 		return true;
 	capture_print(w->cmd, &run);
@@ -332,6 +336,11 @@ print_output(const struct cmd *c, const struct reading *r, rk_index run,
 		return err->code;
 	what.from = run >= first ? (int64_t)run : 0;
 	if (rk_client_read_keys(r->store.client, &what, &keys, on_kept_run, &w,
+				err))
+		return err->code;
+	w.first = first;
+	if (!w.is_printed && run >= first &&
+	    rk_client_read_keys(r->store.client, &what, &keys, on_kept_run, &w,
 				err))
 		return err->code;
 	if (w.is_printed)

@@ -435,8 +435,25 @@ set_message(struct once *o, struct run_record *r)
 			       WIFSIGNALED(status) ? WTERMSIG(status) : 0);
 }
 
-/* Run the command, and set the status and the message of the record. A success
- * is recorded without waiting for the output, whose reader may be stalled. */
+/* The command has succeeded, but its standard output has gone to a relay. Let
+ * the run fail if the relay could not write it. */
+static void
+await_output(struct once *o, struct run_record *r)
+{
+	struct relay_end ignored;
+	const int error = capture_flush(&o->capture, &o->hold, &ignored);
+
+	if (error == 0 || error == EPIPE || error == EINTR)
+		return;
+	r->status = CMD_STATUS_FAILED;
+	snprintf(r->message, sizeof r->message, "standard output: %s",
+		 strerror(error));
+	cmd_warn(o->cmd, "%s", r->message);
+}
+
+/* Run the command, and set the status and the message of the record. Unless the
+ * output is kept, a success is recorded without waiting for the output, whose
+ * reader may be stalled. */
 static void
 execute(struct once *o, struct run_record *r)
 {
@@ -455,6 +472,8 @@ execute(struct once *o, struct run_record *r)
 		cmd_warn(o->cmd, "%s", r->message);
 	} else if (r->status != 0) {
 		set_message(o, r);
+	} else if (o->capture.wish.keep_bytes > 0) {
+		await_output(o, r);
 	}
 }
 
@@ -463,12 +482,9 @@ static void
 keep_output(struct once *o, const struct run_record *r)
 {
 	struct cmd_hold *const h = &o->hold;
-	struct relay_end ignored;
 
 	if (o->capture.wish.keep_bytes == 0)
 		return;
-	cmd_hold_set_deadline(h, CMD_NEVER);
-	capture_flush(&o->capture, h, &ignored);
 	cmd_hold_set_deadline(h, cmd_guard_boot_ms() + h->lease.ttl_ms);
 	store_keep_output(&(struct store){.client = h->lease.client}, o->cmd,
 			  o->name, r, r->index, &o->capture);

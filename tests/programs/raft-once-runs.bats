@@ -90,6 +90,21 @@ runs_as() { # JQ-FILTER [ARGUMENT...]
 	prints_nothing raft-once --runs job --since=2030-01-01
 }
 
+@test "--keep-output: a run whose standard output cannot be written has failed" {
+	start 1
+	expect_status 125 raft-once --keep-output job -- echo dump >/dev/full 2>errors
+	grep 'standard output: No space left' errors
+	[ "$(runs_as .state job) $(raft-once --output job)" = 'failed dump' ]
+	raft-once --keep-output other -- echo unread | true
+}
+
+@test "--output: it is found after the start of its run was forgotten" {
+	start 1
+	raft-once --keep-output job -c 'raft-forget -q --yes --before="$(raft-append x)" >/dev/null; echo kept'
+	[ "$(raft-once --output job)" = kept ]
+	run -3 raft-once --output job "$(raft-append y)"
+}
+
 @test "--output: the last run is found behind many rewritten records" {
 	start 1
 	on web1 raft-once --cron='* * * * *' --keep-output job -- echo kept
