@@ -18,7 +18,6 @@ import inspect
 import json
 import math
 import os
-import runpy
 import signal
 import socket
 import subprocess
@@ -30,6 +29,7 @@ import warnings
 from collections.abc import Callable
 from contextlib import suppress
 from multiprocessing.connection import Connection
+from multiprocessing.spawn import import_main_path
 from typing import Any, NamedTuple, NoReturn
 
 from . import _c
@@ -48,6 +48,11 @@ class Outcome(NamedTuple):
     message: str = ""
     traceback: str = ""
     value: str = ""  # As JSON.
+
+
+def json_of(value: Any) -> str:
+    """Of the characters beyond ASCII, only a lone surrogate is escaped."""
+    return json.dumps(value, allow_nan=False, ensure_ascii=False).encode(errors="backslashreplace").decode()
 
 
 # ---- a runner ----
@@ -72,10 +77,10 @@ def _value_of(function: Callable[..., Any], call: Any) -> str:
     if inspect.iscoroutine(value):
         value = asyncio.run(value)
     try:
-        text = json.dumps(value, allow_nan=False)
+        text = json_of(value)
     except (TypeError, ValueError) as error:
         raise NoRetry(f"the result cannot be kept: {error}") from None
-    if len(text) > _c.OUTPUT_BYTES:
+    if len(text.encode()) > _c.OUTPUT_BYTES:
         raise NoRetry(f"the result cannot be kept: it has more than {_c.OUTPUT_BYTES} bytes")
     return text
 
@@ -91,8 +96,10 @@ def _call(functions: Functions, stores_message: bool, index: int, call: Any) -> 
 
 
 def _follow_parent(parent: int) -> None:
-    """Leave the worker's process group, and die with the parent."""
-    os.setpgid(0, 0)
+    """Leave the worker's process group and terminal, and die with the parent."""
+    os.setsid()
+    with open(os.devnull) as null:
+        os.dup2(null.fileno(), 0)
     ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
     if os.getppid() != parent:
         os._exit(1)
@@ -133,12 +140,11 @@ def main(plan_text: str) -> None:
     plan = json.loads(plan_text)
     _follow_parent(plan["parent"])
     functions: Functions = {}
-    script = None
+    if any(module == "__main__" for module, _ in plan["tasks"].values()):
+        import_main_path(plan["script"])
     for name, (module, attribute) in plan["tasks"].items():
-        if module == "__main__" and script is None:
-            script = runpy.run_path(plan["script"], run_name="__raftkit_main__")
-        names = script if module == "__main__" else vars(importlib.import_module(module))
-        functions[name] = getattr(found := (names or {})[attribute], "function", found)
+        found = getattr(importlib.import_module(module), attribute)
+        functions[name] = getattr(found, "function", found)
     _serve(plan["fd"], functions, plan["stores_message"])
     os._exit(0)  # The program's threads must not keep it alive.
 
@@ -254,8 +260,12 @@ class _Slot:
         ours, theirs = socket.socketpair()
         with theirs:
             self._connection = Connection(ours.detach())
-            self._process = self._start(theirs.fileno())
-        if self._receive(job, math.inf) is None:  # The job is not at fault, so the worker ends.
+            # After either failure the job is not at fault, so the worker ends.
+            try:
+                self._process = self._start(theirs.fileno())
+            except (OSError, ValueError) as error:
+                raise SystemExit(f"raftkit: cannot start a process for tasks: {error}") from None
+        if self._receive(job, math.inf) is None:
             raise SystemExit(f"raftkit: a process for tasks has exited {self._end()} at its start")
 
     def run(self, job: Job, timeout: float | None) -> Outcome:

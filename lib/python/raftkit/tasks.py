@@ -121,7 +121,7 @@ class Task(Generic[_P, _R, _V]):
     def enqueue(self, /, *args: _P.args, **kwargs: _P.kwargs) -> Handle[_V]:
         """Queue a call. TypeError: the arguments do not fit the function, or are not JSON."""
         self._signature.bind(*args, **kwargs)
-        call = json.dumps({"task": self.name, "args": args, "kwargs": kwargs}, allow_nan=False)
+        call = _runners.json_of({"task": self.name, "args": args, "kwargs": kwargs})
         client = self.queue._client()
         self.queue._create(client)
         return Handle(self.queue, client.append(call, key=self.queue.name, delay=self._delay))

@@ -40,6 +40,14 @@ call() { # FUNCTION
 	call forks
 }
 
+@test "tasks: a worker that cannot start a process exits, and fails no job for that" {
+	call orphans
+}
+
+@test "tasks: the worker's terminal does not stop a task" {
+	call terminal
+}
+
 # Print the manual's Nth block of code.
 block_of_manual() { # N
 	awk -v n="$1" '/^```/ { fence++; next } fence == 2 * n - 1' "$ROOT/man/raftkit-tasks.7.md"

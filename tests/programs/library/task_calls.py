@@ -5,6 +5,7 @@ import logging
 import multiprocessing
 import os
 import pathlib
+import pty
 import signal
 import subprocess
 import sys
@@ -79,6 +80,16 @@ def pool() -> int:
         return workers.apply(abs, [-1])
 
 
+def square(number: int) -> int:
+    return number * number
+
+
+@queue.task
+def squares() -> list[int]:
+    with multiprocessing.Pool(1) as workers:
+        return workers.map(square, [2, 3])
+
+
 def raises(kind: type[E], function: Callable[[], object]) -> E:
     try:
         function()
@@ -127,6 +138,7 @@ def values() -> None:
     assert echo(1) == [(1,), {}]
     jobs = [echo.enqueue(1, "\u00e9\0", self=None, delay={"a": [1.5]}), echo.options(delay=0.2).enqueue()]
     total, large = add.enqueue(1, b=2), run.enqueue("'x' * 262142")
+    accents = run.enqueue("'\\u00e9' * 131000 + '\\udc80'")
     assert jobs[0].state == "queued"
     raises(TimeoutError, lambda: jobs[0].result(timeout=0.1))
     raises(TypeError, lambda: add.enqueue(1))  # type: ignore[call-arg]
@@ -138,6 +150,7 @@ def values() -> None:
     assert jobs[0].result() == [[1, "\u00e9\0"], {"self": None, "delay": {"a": [1.5]}}]
     assert jobs[1].result() == queue.job(jobs[1].index).result(0) == [[], {}]
     assert (total.result(), total.state, len(large.result())) == (3, "done", 262142)
+    assert accents.result() == "\u00e9" * 131000 + "\udc80"
     assert sh(f"raft-each -g q --result {total.index}") == "3"
     raises(raftkit.Rejected, total.cancel)
     raises(raftkit.Absent, queue.job(999999).result)
@@ -216,8 +229,10 @@ def threads() -> None:
     busy.acquire()
     threading.Thread(target=threading.Event().wait, daemon=True).start()
     jobs = [lock.enqueue(), limited.enqueue(), lock.enqueue()]
+    pickled = squares.enqueue()
     assert queue.work(drain=True) == 1
     assert jobs[0].result() != jobs[2].result()
+    assert pickled.result() == [4, 9]
 
     local = tasks.Queue("local")
     local.task(lambda: None)
@@ -232,6 +247,26 @@ def forks() -> None:
             limited.enqueue(), lock.enqueue()]
     assert queue.work(drain=True) == 1
     assert busy.locked() and jobs[0].result() != jobs[3].result()
+
+
+def orphans() -> None:
+    """A worker that can no longer start a runner exits, and fails no sound job."""
+    run.enqueue("os.kill(os.getppid(), 9) or time.sleep(600)")
+    sound = add.enqueue(1, 2)
+    assert "cannot start a process" in str(raises(SystemExit, lambda: queue.work(drain=True)))
+    assert sound.state == "queued"
+
+
+def terminal() -> None:
+    """A task that asks the worker's terminal fails at once, and is not stopped by it."""
+    job = run.enqueue("subprocess.run('stty sane </dev/tty || cat', shell=True, env=SHELL_ENVIRONMENT).returncode")
+    pid, _ = pty.fork()
+    if pid == 0:
+        os.execv(sys.executable, [sys.executable, __file__, "worker"])
+    try:
+        assert job.result(PATIENCE_S) == 0
+    finally:
+        os.kill(pid, signal.SIGKILL)
 
 
 def application(environment: dict[str, str], respond: Callable[..., object]) -> list[bytes]:
