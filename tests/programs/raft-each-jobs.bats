@@ -341,6 +341,24 @@ drop_many() {
 	await_ends_with 0
 }
 
+@test "--await: a delayed job counts, although it is forgotten before an earlier one is due" {
+	local late soon before
+	begin 1
+	raft-each -q -g g -k jobs --drain --no-newline -- true
+	late=$(raft-append -k jobs --in=1h x) soon=$(raft-append -k jobs --in=1s y)
+	before=$(lists_served)
+	raft-each -g g --await "$late" "$soon" 2>said 3>&- &
+	waiter=$!
+	# Three requests show that the group exists, and lacks these jobs. The fourth is for the delivery.
+	has_listed() { [ "$(lists_served)" -ge $((before + 4)) ]; }
+	wait_for has_listed
+	forget_all
+	raft-each -g g --cancel "$late"
+	expect_status 1 wait "$waiter"
+	grep "job $late was cancelled" said
+	fails grep "job $soon" said
+}
+
 @test "--await: a job that is put back after its entry was forgotten counts when it succeeds" {
 	local job dropped
 	begin 1

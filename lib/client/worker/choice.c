@@ -14,7 +14,7 @@
 #include "entry/line.h"
 
 /* A page has 1 MiB, and then one more job. */
-#define REPLY_BYTES (2 * LIMIT_LINE_BYTES)
+#define REPLY_BYTES ((size_t)2 * LIMIT_LINE_BYTES)
 
 /* How long one request waits for a job. */
 #define POLL_MS 5000

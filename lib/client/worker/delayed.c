@@ -151,6 +151,8 @@ delayed_find(struct delayed_job *d, rk_index index, struct rk_error *err)
 	bool is_waiting = false;
 
 	d->index = index;
+	d->key = "";
+	d->since_ms = 0;
 	if (read_waiting(d, &is_waiting, err) ||
 	    (d->state != DELAYED_NONE && d->group != nullptr &&
 	     check_group(d, err)))

@@ -1,6 +1,7 @@
 /* group_jobs.c - list, await and cancel the jobs of a group. */
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "base/error.h"
 #include "base/mem.h"
@@ -53,11 +54,21 @@ check_jobs(struct choice *of, struct rk_error *err)
 
 /* ---- jobs that were delayed ---- */
 
+/* What is known of an index. Retention may remove the proof at any time. */
+struct fate {
+	rk_index index;
+	bool is_job; /* The group has it as a job. Otherwise it was delayed: */
+	bool is_cancelled;
+	uint64_t due_ms;
+	rk_index delivery; /* 0: none is known. */
+	rk_index seen;     /* For the delivery, as in struct choice. */
+};
+
 /* A listing in which some indexes are those of delayed entries. */
 struct mixed {
 	struct choice of; /* All jobs. */
 	const struct rk_jobs *which;
-	bool *is_job; /* For each index: the group has it as a job. */
+	struct fate *fates; /* For each index. */
 	size_t passed;
 	struct delayed_job delayed;
 	rk_index asked; /* Report the next job under this index; or 0. */
@@ -74,11 +85,19 @@ mark_job(void *user, const struct rk_job_status *job)
 	       m->of.jobs[m->passed] < job->index)
 		m->passed++;
 	if (m->passed < m->of.job_count)
-		m->is_job[m->passed] = true;
+		m->fates[m->passed].is_job = true;
 	return true;
 }
 
-/* Set `is_job`, and check those jobs. An index that is neither a job nor a
+static void
+note_fate(struct fate *f, const struct delayed_job *d)
+{
+	f->is_cancelled = d->state == DELAYED_CANCELLED;
+	f->due_ms = d->due_ms;
+	f->delivery = d->state == DELAYED_DELIVERED ? d->delivery : 0;
+}
+
+/* Set the fates, and check the jobs. An index that is neither a job nor a
  * delayed entry counts as a job, so that a member says what is wrong. */
 static enum rk_code
 sort_out(struct mixed *m, struct rk_error *err)
@@ -93,12 +112,16 @@ sort_out(struct mixed *m, struct rk_error *err)
 	jobs.jobs = mem_alloc(m->of.job_count, sizeof *jobs.jobs);
 	jobs.job_count = jobs.states = 0;
 	for (size_t i = 0; !rc && i < m->of.job_count; i++) {
-		if (!m->is_job[i]) {
-			rc = delayed_find(&m->delayed, m->of.jobs[i], err);
-			m->is_job[i] = m->delayed.state == DELAYED_NONE;
+		struct fate *const f = &m->fates[i];
+
+		f->index = m->of.jobs[i];
+		if (!f->is_job) {
+			rc = delayed_find(&m->delayed, f->index, err);
+			f->is_job = m->delayed.state == DELAYED_NONE;
+			note_fate(f, &m->delayed);
 		}
-		if (m->is_job[i])
-			jobs.jobs[jobs.job_count++] = m->of.jobs[i];
+		if (f->is_job)
+			jobs.jobs[jobs.job_count++] = f->index;
 	}
 	if (!rc && jobs.job_count > 0)
 		rc = check_jobs(&jobs, err);
@@ -151,34 +174,99 @@ report_undelivered(struct mixed *m)
 }
 
 static enum rk_code
-follow_delayed(struct mixed *m, rk_index job, struct rk_error *err)
+report_delayed(struct mixed *m, const struct fate *f, struct rk_error *err)
 {
 	struct delayed_job *const d = &m->delayed;
 	struct choice one = m->of;
+	rk_index delivery = f->delivery;
 	uint64_t ignored = 0;
 	enum rk_code rc;
 
-	do {
-		rc = delayed_find(d, job, err);
+	m->asked = f->index;
+	if (delivery == 0) {
+		while (choice_outlasts(&one,
+				       rc = delayed_find(d, f->index, err)))
+			continue;
+		if (rc)
+			return rc;
+		if (f->is_cancelled)
+			d->state = DELAYED_CANCELLED;
+		if (d->state != DELAYED_DELIVERED) {
+			report_undelivered(m);
+			return RK_OK;
+		}
+		delivery = d->delivery;
+	}
+	one.jobs = &delivery;
+	one.job_count = 1;
+	one.seen = f->seen;
+	return choice_list(&one, report, m, &ignored, err);
+}
+
+/* Wait until the entry is no longer delayed, and then check its job. */
+static enum rk_code
+await_delivery(struct mixed *m, struct fate *f, struct rk_error *err)
+{
+	struct delayed_job *const d = &m->delayed;
+	struct choice one = m->of;
+	enum rk_code rc = RK_OK;
+
+	while (f->delivery == 0 && !f->is_cancelled) {
+		rc = delayed_find(d, f->index, err);
 		while (!rc && d->state == DELAYED_WAITING &&
 		       choice_poll_ms(one.until_ms) > 0)
 			rc = delayed_await(d, choice_poll_ms(one.until_ms),
 					   err);
-	} while (choice_outlasts(&one, rc));
-	if (rc)
-		return rc;
-	m->asked = job;
-	if (d->state != DELAYED_DELIVERED) {
-		report_undelivered(m);
-		return RK_OK;
+		if (!rc)
+			note_fate(f, d);
+		if (!choice_outlasts(&one, rc))
+			break;
 	}
-	one.jobs = &d->delivery;
+	if (rc || f->delivery == 0)
+		return rc;
+	one.jobs = &f->delivery;
 	one.job_count = 1;
 	one.seen = 0;
-	while (choice_poll_ms(one.until_ms) > 0 &&
-	       choice_outlasts(&one, rc = check_jobs(&one, err)))
+	while (choice_outlasts(&one, rc = check_jobs(&one, err)))
 		continue;
-	return rc ? rc : choice_list(&one, report, m, &ignored, err);
+	f->seen = one.seen;
+	return rc;
+}
+
+static int
+compare_due_times(const void *a, const void *b)
+{
+	const struct fate *const p = a, *const q = b;
+
+	if (p->due_ms != q->due_ms)
+		return p->due_ms > q->due_ms ? 1 : -1;
+	return (p->index > q->index) - (p->index < q->index);
+}
+
+static int
+compare_indexes(const void *a, const void *b)
+{
+	const struct fate *const p = a, *const q = b;
+
+	return (p->index > q->index) - (p->index < q->index);
+}
+
+/* See each delivery when it is due. It could be forgotten during a wait for any
+ * other job. */
+static enum rk_code
+await_deliveries(struct mixed *m, struct rk_error *err)
+{
+	const size_t count = m->of.job_count;
+	enum rk_code rc = RK_OK;
+
+	qsort(m->fates, count, sizeof *m->fates, compare_due_times);
+	for (size_t i = 0;
+	     !rc && i < count && choice_poll_ms(m->of.until_ms) > 0; i++) {
+		if (!m->fates[i].is_job)
+			rc = await_delivery(m, &m->fates[i], err);
+	}
+	qsort(m->fates, count, sizeof *m->fates, compare_indexes);
+	return rc;
 }
 
 /* Report each series of ordinary jobs together, and each delayed one alone. */
@@ -189,16 +277,18 @@ report_mixed(struct mixed *m, uint64_t until_ms, struct rk_error *err)
 	enum rk_code rc = sort_out(m, err);
 
 	m->of.until_ms = until_ms;
+	if (!rc)
+		rc = await_deliveries(m, err);
 	for (size_t i = 0; !rc && !m->is_stopped && i < m->of.job_count;) {
 		struct choice part = m->of;
 
 		part.jobs += i;
 		part.job_count = m->asked = 0;
-		for (; i < m->of.job_count && m->is_job[i]; i++)
+		for (; i < m->of.job_count && m->fates[i].is_job; i++)
 			part.job_count++;
 		rc = part.job_count > 0
 			     ? choice_list(&part, report, m, &ignored, err)
-			     : follow_delayed(m, m->of.jobs[i++], err);
+			     : report_delayed(m, &m->fates[i++], err);
 	}
 	return rc;
 }
@@ -210,13 +300,13 @@ report_with_delayed(const struct choice *of, const struct rk_jobs *which,
 	struct mixed m = {
 		.of = *of,
 		.which = which,
-		.is_job = mem_alloc(of->job_count, sizeof *m.is_job),
+		.fates = mem_alloc(of->job_count, sizeof *m.fates),
 		.delayed = {.client = of->handle, .group = of->group}};
 	const enum rk_code rc =
 		report_mixed(&m, choice_time_after(which->wait_ms), err);
 
 	*count = m.count;
-	mem_free(m.is_job);
+	mem_free(m.fates);
 	return rc;
 }
 

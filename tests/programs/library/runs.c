@@ -53,6 +53,7 @@ try_wrong_arguments(void)
 
 	CHECK(keep((struct rk_kept_run){.out = {"", RK_OUTPUT_BYTES + 1}}) ==
 	      RK_USAGE);
+	/* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange) */
 	CHECK(keep((struct rk_kept_run){.end = RK_JOB_NO_RETRY + 1}) ==
 	      RK_USAGE);
 	CHECK(keep((struct rk_kept_run){.spare = {1}}) == RK_USAGE);
