@@ -180,7 +180,8 @@ hog_removal() { # JOBS
 	cd "$work" || return
 	fail_jobs "$1" no_retry
 	longest_pass raft-each -g g --remove
-	[ -z "$(raft-dump --latest -k '@each-job/*')" ]
+	raft-dump --latest -k '@each-job/*' >left
+	[ ! -s left ]
 }
 
 # New connections for each answer, while the members are 25 times slower. Errors are

@@ -191,7 +191,7 @@ is_in() { # STATE INDEX
 	own=$(web raft-append -k web/jobs --in=1ms mine)
 	RAFT_TLS=$RAFT_TLS/web start_worker -g web/g -k web/jobs --keep-output --arg -- echo
 	[ "$(web raft-each -g web/g --result "$own")" = mine ]
-	web raft-each -g web/g --runs -J | jq -se "all(.index != $others)"
+	web raft-each -g web/g --runs -J | holds ".index != $others"
 	run -3 web raft-each -g web/g --output "$others"
 	web raft-once --keep-output web/job -- echo mine
 	[ "$(web raft-once --output web/job)" = mine ]
@@ -261,7 +261,10 @@ is_in() { # STATE INDEX
 		raft-each -g g --cancel "${all[job - 1]}" || status=$?
 		case $status in
 		0) is_in cancelled "${all[job - 1]}" ;;
-		7) is_in 'done' "${all[job - 1]}" && grep -x "$job" "$OUT" ;;
+		7)
+			is_in 'done' "${all[job - 1]}"
+			grep -x "$job" "$OUT"
+			;;
 		*) false ;;
 		esac
 	done
