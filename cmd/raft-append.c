@@ -12,6 +12,7 @@
 #include "append/input.h"
 #include "append/resume.h"
 #include "append/text.h"
+#include "base/bytes.h"
 #include "base/clock.h"
 #include "base/timestamp.h"
 #include "raftkit_config.h"
@@ -58,6 +59,15 @@ print_entry(const struct cmd *c, enum print_mode print,
 	putchar(c->null ? '\0' : '\n');
 }
 
+/* The digits of `index`. The result points to `text`. */
+static struct rk_data
+index_text(rk_index index, uint8_t text[BYTES_DIGITS])
+{
+	const uint8_t *const end = bytes_put_decimal(text, index);
+
+	return (struct rk_data){text, (size_t)(end - text)};
+}
+
 /* Print a line for each entry of the client's last append. RK_UNKNOWN: a reply
  * is no longer known, and its line is empty. */
 static enum rk_code
@@ -68,22 +78,23 @@ print_appended(const struct cmd *c, enum print_mode print,
 	struct rk_entry e = {.term = done->term, .node = done->node};
 	const struct rk_run *run = done->runs;
 	struct rk_data reply;
-	char index[24];
+	const bool has_replies = rk_client_reply(client, 0, &reply);
+	uint8_t index[BYTES_DIGITS];
 	enum rk_code rc = RK_OK;
 	size_t at = 0;
 	uint64_t i;
 
+	/* Without a machine, no reply can be missing. */
+	if (print == PRINT_NONE && c->format == nullptr && !has_replies)
+		return RK_OK;
 	for (; run < done->runs + done->run_count; run++) {
 		for (i = 0; i < run->count; i++, at++) {
 			e.index = run->first + i;
 			e.data = entries[at].data;
 			e.len = entries[at].len;
-			if (!rk_client_reply(client, at, &reply)) {
-				reply.data = index;
-				reply.len =
-					(size_t)snprintf(index, sizeof index,
-							 "%" PRIu64, e.index);
-			}
+			if (!has_replies ||
+			    !rk_client_reply(client, at, &reply))
+				reply = index_text(e.index, index);
 			if (reply.data == nullptr)
 				rc = cmd_error(err, RK_UNKNOWN, nullptr,
 					       "entry %" PRIu64 " is in the "

@@ -47,6 +47,16 @@ leads_not() { # ID
 	[ "$(raft-append four)" = "ok four" ]
 }
 
+@test "machine: a reply that is not known exits 6, even if none is printed" {
+	serve 'case $line in bad) exit 7 ;; esac'
+	run ! raft-append --session=s -t 20s bad
+	index=$(raft-dump -n 1 --format %i)
+	raft-node skip "$index"
+	run -6 raft-append --session=s --print=none bad
+	[[ $output == *"entry $index is in the log, but its answer is no longer known"* ]]
+	prints_nothing raft-append --print=none good
+}
+
 @test "machine: two who skip the same entry at once write it once" {
 	serve 'case $line in bad) exit 7 ;; esac'
 	run ! raft-append -t 20s bad
