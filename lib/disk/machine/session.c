@@ -311,6 +311,16 @@ is_full(const struct sessions *s, const struct session *one)
 		s->spare == LIMIT_SESSION_RUNS_SPARE);
 }
 
+/* Add the number `seq` at the index `at` to `run`, if both come next in it. */
+static bool
+extend(struct run *run, uint64_t seq, rk_index at)
+{
+	if (run->seq + run->count != seq || run->index + run->count != at)
+		return false;
+	run->count++;
+	return true;
+}
+
 /* Remember a new number. It can extend the run before it, but not join it with
  * the next run: `at` is higher than all indexes there. */
 static void
@@ -319,11 +329,8 @@ remember(struct sessions *s, struct session *one, uint64_t seq, rk_index at)
 	size_t i = runs_up_to(one, seq);
 	struct run *left = i > 0 ? &one->runs[i - 1] : nullptr;
 
-	if (left != nullptr && left->seq + left->count == seq &&
-	    left->index + left->count == at) {
-		left->count++;
+	if (left != nullptr && extend(left, seq, at))
 		return;
-	}
 	if (is_full(s, one)) {
 		if (left == nullptr) {
 			/* The new run would be the lowest. */
@@ -438,6 +445,10 @@ sessions_note(struct sessions *s, const char *id, size_t id_len, uint64_t seq,
 	if (one == nullptr)
 		return SESSION_OLD;
 	one->used = at;
+	/* Most entries of a batch extend the last run, and need no search. */
+	if (one->run_count > 0 &&
+	    extend(&one->runs[one->run_count - 1], seq, at))
+		return SESSION_FRESH;
 	found = find_in(one, seq);
 	if (found.verdict == SESSION_FRESH)
 		remember(s, one, seq, at);
