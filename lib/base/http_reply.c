@@ -74,6 +74,22 @@ http_line_number(struct slice line, const char *name, uint64_t *number)
 			       LIMIT_NUMBER, number);
 }
 
+bool
+http_value_numbers(struct slice value, uint64_t *numbers, size_t count)
+{
+	size_t at = 0, end;
+
+	for (size_t i = 0; i < count; i++, at = end + 1) {
+		for (end = at; end < value.len && value.data[end] != ' ';)
+			end++;
+		if (at >= value.len ||
+		    !bytes_parse_u64((const char *)value.data + at, end - at,
+				     LIMIT_NUMBER, &numbers[i]))
+			return false;
+	}
+	return true;
+}
+
 /* ---- the head ---- */
 
 static void

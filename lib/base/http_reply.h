@@ -78,4 +78,7 @@ bool http_line_value(struct slice line, const char *name, struct slice *value);
 /* Like http_line_value(), if the value is a number up to LIMIT_NUMBER. */
 bool http_line_number(struct slice line, const char *name, uint64_t *number);
 
+/* Read `count` such numbers with blanks between them. Any text may follow. */
+bool http_value_numbers(struct slice value, uint64_t *numbers, size_t count);
+
 #endif /* BASE_HTTP_REPLY_H */

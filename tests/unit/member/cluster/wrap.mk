@@ -3,6 +3,8 @@
 WRAP_test_read_index = -Wl,--wrap=node_step,--wrap=node_is_leader \
 	-Wl,--wrap=members_leader_url,--wrap=node_ask,--wrap=reach_doubt_leader \
 	-Wl,--wrap=clock_boot_ms,--wrap=machine_applied,--wrap=reach_note_reply
+WRAP_test_read_index_asker = -Wl,--wrap=node_entry_time_ms,--wrap=inbound_header \
+	-Wl,--wrap=inbound_speaks_for,--wrap=inbound_add_number,--wrap=reply_send
 WRAP_test_bootstrap_campaign = -Wl,--wrap=node_step
 WRAP_test_standing_unsure = -Wl,--wrap=outbound_start
 WRAP_test_incarnations = -Wl,--wrap=node_is_leader,--wrap=node_entry_time_ms
