@@ -81,7 +81,7 @@ hints_find(const char *program, const char *word)
 bool
 hints_is_foreign(const char *option)
 {
-	return has_word(" --all --data --for --group --in --key --list --one "
-			"--print --read --remove --until --wait ",
+	return has_word(" --all --data --for --group --in --keep --key --list "
+			"--one --print --read --remove --until --wait ",
 			option);
 }
