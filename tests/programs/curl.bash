@@ -13,11 +13,11 @@ curl_examples() { # [ADDRESS]
 	# shellcheck disable=SC2016 # For that script.
 	echo 'set -e -o pipefail; curl() { command curl -f "${@/follow=1/follow=1\&limit=1}"; }'
 	echo "raft-cluster() { command raft-cluster \"\$@\" -o '$STEADY'; }"
-	examples_between DESCRIPTION Parameters | sed "${1:+/raft-cluster up/c RAFT_ENDPOINTS=$1}"
+	examples_between DESCRIPTION 'A producer and a worker' | sed "${1:+/raft-cluster up/c RAFT_ENDPOINTS=$1}"
 	examples_between EXAMPLES 'SEE ALSO' | sed '/^raft-each/,+1d'
 }
 
 # Whether TEXT is what they print for a new cluster.
 examples_printed() { # TEXT
-	[[ $1 == *'"data":"set a 1"'*'blue"'[flw]*'"data":"set a 1"}'* ]]
+	[[ $1 == *'"data":"set a 1"'*'blue"'[flw]*'"data":"set a 1"}'*$'\n42'* ]]
 }

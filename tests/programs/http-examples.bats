@@ -36,7 +36,7 @@ hold_lock() {
 # Run the example for jobs. What it sends to port 8080 goes to this one.
 start_worker() { # PORT
 	echo "connect-to localhost:8080:127.0.0.1:$1" >.curlrc
-	CURL_HOME=$PWD bash -ec "$(examples_between Jobs 'Other writes' |
+	CURL_HOME=$PWD bash -ec "$(examples_between Jobs 'A result' |
 		sed 's/^raft-each/exec &/')" 3>&- &
 	echo $! >>pids
 	disown

@@ -2,6 +2,7 @@
 # The producer and worker for Node.js that raft-http(5) names.
 
 load ../../programs/helpers
+load ../../programs/curl
 
 EXAMPLE=$BATS_TEST_DIRNAME/../../../cmd/files/share/doc/raftkit/examples/http/worker.mjs
 
@@ -51,6 +52,13 @@ has_result() { # INDEX PATH
 	job=$(add /b)
 	raft-each -q -g shop/q -k shop/q --drain --keep-output -- sh -c 'printf "caf\303\251"; echo noise >&2' || [ $? = 1 ]
 	[ "$(node "$EXAMPLE" result shop/q "$job")" = café ]
+}
+
+@test "node: the manual's commands print a result" {
+	cluster_start 1
+	cp "$EXAMPLE" .
+	url=$(<site) bash -ec "$(examples_between 'A producer and a worker' Parameters); kill \$!; wait" >printed 3>&-
+	[ "$(<printed)  -" = "$(printf /livez | sha256sum)" ]
 }
 
 @test "node: it works with a token for its own keys" {

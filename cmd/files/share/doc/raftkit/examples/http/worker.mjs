@@ -28,6 +28,7 @@ async function handle(data, signal) {
 // ---- requests ----
 
 const REQUEST_MS = 3000;
+const PASSING = [429, 503, 504, 507]; // The statuses of a fault that passes.
 const members = (process.env.RAFT_ENDPOINTS ?? 'http://127.0.0.1:7400').split(',');
 const credentials = process.env.RAFT_TOKEN ? {Authorization: `Bearer ${process.env.RAFT_TOKEN}`} : {};
 
@@ -40,7 +41,7 @@ class Refusal extends Error {
 
 // Send a request to one member after another, until one serves or refuses it, or `signal` aborts.
 // So the request must be safe to repeat. Returns the reply's lines, and when the request was sent.
-async function request(method, path, {body, headers, signal, repeatOn = [429, 503, 504, 507]} = {}) {
+async function request(method, path, {body, headers, signal, repeatOn = PASSING} = {}) {
 	for (;;) {
 		const member = members[0], sentAt = performance.now();
 		try {
@@ -76,9 +77,12 @@ async function add(queue, data) {
 }
 
 async function result(queue, index) {
+	const path = `/v1/jobs/${escaped(queue)}`;
+	// The group exists from its first worker's start on.
+	await request('GET', `${path}?limit=1&brief`, {repeatOn: [404, ...PASSING]});
 	let job;
 	do
-		({lines: [job]} = await request('GET', `/v1/jobs/${escaped(queue)}?index=${escaped(index)}&brief&wait=2s`));
+		({lines: [job]} = await request('GET', `${path}?index=${escaped(index)}&brief&wait=2s`));
 	while (!['done', 'failed', 'cancelled', 'unknown'].includes(job.state));
 	if (job.state !== 'done')
 		throw new Error(`job ${index} has the state ${job.state}`);
@@ -105,7 +109,7 @@ class Worker {
 	static async join(queue, signal) {
 		const {lines: [joined]} = await request('POST',
 			`/v1/workers/${escaped(queue)}?key=${escaped(queue)}&tries=3&host=${escaped(hostname())}&pid=${process.pid}`,
-			{signal, repeatOn: [409, 429, 503, 504, 507]});
+			{signal, repeatOn: [409, ...PASSING]});
 		return new Worker(queue, joined);
 	}
 
@@ -142,7 +146,7 @@ class Worker {
 		await request('POST', `/v1/keys?reserved&if=${escaped(this.condition)}`, {
 			body: `${JSON.stringify({key, data})}\n${JSON.stringify({key, type: 'delete'})}\n`,
 			headers: {'Content-Type': 'application/x-ndjson', 'Raft-Priority': 'low'},
-			signal: this.#lease.signal, repeatOn: [429, 503, 504],
+			signal: this.#lease.signal, repeatOn: PASSING.filter(status => status !== 507),
 		}).catch(error => console.error(`the result of job ${job.index} is not kept: ${error.message}`));
 	}
 
