@@ -300,8 +300,13 @@ has_connections() { # ID COUNT
 # bats test_tags=full
 @test "take: a follower and a witness pass on the longest line" {
 	local id
-	STEADY='--election-timeout-min=40s --election-timeout-max=41s'
 	WITNESSED=1 start 3 --max-entry-bytes=8MiB
+	# A new cluster may wait out a whole election timeout. After a restart, member 2 stands at once.
+	raft-cluster kill all
+	sed -i 's/min=5s/min=40s/; s/max=6s/max=41s/' "$RAFT_CLUSTER_DIR/options"
+	grep max=41s "$RAFT_CLUSTER_DIR/options"
+	raft-cluster restart all
+	lead_by 1
 	join
 	head -c $((8 << 20)) /dev/zero | tr '\0' '\1' >data
 	raft-append -1 -k jobs <data

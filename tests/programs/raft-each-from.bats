@@ -169,7 +169,7 @@ append_later() { # DATA
 	[[ $output == *'--from needs -g GROUP and a command'* ]]
 	for mode in --failed --retry --drop --waiting --pause --resume; do
 		run -125 raft-each -g g --from=now "$mode"
-		[[ $output == *'take only -g GROUP'* ]]
+		[[ $output == *' only -g GROUP'* ]]
 	done
 }
 

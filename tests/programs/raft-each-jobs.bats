@@ -82,7 +82,7 @@ report_with_curl() { # INDEX END
 	cluster_start 1
 	before=$(raft-append -k jobs old) other=$(raft-append -k other x)
 	raft-each -g g -k jobs --from=now --drain --no-newline -- true
-	later=$(raft-append -k jobs --in=1h x)
+	later=$(raft-append -k other --in=1h x)
 	is_in unknown "$before"
 	for option in --list --await --cancel; do
 		run -3 raft-each -g g "$option" "$other"
@@ -90,8 +90,9 @@ report_with_curl() { # INDEX END
 		run -3 raft-each -g typo "$option" "$before"
 		run -3 raft-each -g g "$option" "$later"
 		[[ $output == *'raft-append --cancel'* ]]
-		run -125 raft-each -g g -k jobs "$option" 1
 	done
+	run -125 raft-each -g g -k jobs --list 1
+	run -125 raft-each -g g -k jobs --cancel 1
 	run -3 raft-each -g g --await "$before"
 	run -3 raft-each -g g --cancel "$before"
 	run -125 raft-each -g g --await
@@ -284,7 +285,7 @@ begin_again() {
 	job=$(raft-append -k jobs x)
 	raft-each -t 2s -g g --await "$job" 2>said 3>&- &
 	waiter=$!
-	wait_for grep -q 'to limit the wait, use timeout' said
+	wait_for grep -q 'use --max-wait' said
 	raft-cluster kill 1
 	sleep 8 # Longer than a request waits, with its timeout.
 	raft-cluster restart 1

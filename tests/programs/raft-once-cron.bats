@@ -66,7 +66,7 @@ begin() {
 	begin
 	TZ=Asia/Tokyo on web1 raft-once --zone=Europe/Berlin --cron='0 13 * * *' job -c 'echo $TZ >runs'
 	runs_are Asia/Tokyo
-	record_has job 'done web1 * due=2027-02-02T12:00:00.000Z late=2027-02-02T12:05:00.000Z cron=0_13_*'
+	record_has job 'done web1 * due=2027-02-02T12:00:00.000Z late=2027-02-02T12:05:00.000Z took=* cron=0_13_*'
 }
 
 @test "raft-once: with --cron, other hosts get the status in silence, and make further tries" {
