@@ -45,9 +45,9 @@ with_indexes() { # FILE
 		appends && /^[0-9]+$/ { getline <file } 1'
 }
 
-# The commands of a column of the first table.
+# The commands of a column of their table.
 column() { # NUMBER
-	sed '/^## /q' "$ROOT/README.md" | grep '^| `' | cut -d '|' -f $(($1 + 1)) | cut -d '`' -f 2
+	sed -n '/^## The commands/,/^## /p' "$ROOT/README.md" | grep '^| `' | cut -d '|' -f $(($1 + 1)) | cut -d '`' -f 2
 }
 
 # Run the commands of a column in a new directory; those that never end, in the background.

@@ -53,6 +53,15 @@ block_of_manual() { # N
 	awk -v n="$1" '/^```/ { fence++; next } fence == 2 * n - 1' "$ROOT/man/raftkit-tasks.7.md"
 }
 
+@test "tasks: README's worker and caller" {
+	cluster_start 1
+	sed -n '/^```python/,/^```$/{ /^```/!p }' "$ROOT/README.md" >shop.py
+	sh -c "exec $(grep -o "python3 -c '[^']*'" "$ROOT/README.md")" 3>&- &
+	[ "$(python3 -c "import shop; print($(grep -o 'shop.send[^`]*' "$ROOT/README.md"))")" = 'sent order 7' ]
+	kill $!
+	wait $!
+}
+
 @test "tasks: the manual's worker and caller, as a limited client" {
 	SAFE=1 cluster_start 1
 	raft-cert -q client "$RAFT_TLS" shop --keys='shop/*'
