@@ -2,9 +2,10 @@
 
 usage: tasks.py ROUNDS
 
-raftkit has three members. RQ has its usual forking workers, and Valkey with one replica; both
-servers have `appendfsync always`. The time runs from the first task's start to the last one's end.
-The two take turns. `make bench-tasks` installs RQ and Valkey.
+raftkit has three members. RQ runs with its usual forking Worker, and with SimpleWorker, which does
+not fork. Its Valkey has one replica; both servers have `appendfsync always`. The time runs from the
+first task's start to the last one's end. The three take turns. `make bench-tasks` installs RQ and
+Valkey.
 """
 
 import os
@@ -49,7 +50,7 @@ def start_valkey(directory: str, *options: str) -> tuple[subprocess.Popen[bytes]
                             stdout=subprocess.DEVNULL), port
 
 
-def measure_rq(directory: str) -> float:
+def measure_rq(directory: str, worker_class: str) -> float:
     import redis
     import rq
 
@@ -60,7 +61,8 @@ def measure_rq(directory: str) -> float:
         connection = redis.Redis(port=port)
         assert connection.info("replication")["connected_slaves"] == 1
         jobs = [rq.Queue(connection=connection).enqueue("time.time") for _ in range(RQ_TASKS)]
-        command = ["rq", "worker", "--burst", "--quiet", "--url", f"redis://127.0.0.1:{port}"]
+        command = ["rq", "worker", "--burst", "--quiet", "--url", f"redis://127.0.0.1:{port}",
+                   "--worker-class", f"rq.worker.{worker_class}"]
         for worker in [subprocess.Popen(command) for _ in range(WORKERS)]:
             worker.wait()
         return rate_of([job.return_value(refresh=True) for job in jobs])
@@ -72,11 +74,12 @@ def measure_rq(directory: str) -> float:
 
 def main(rounds: int) -> None:
     for _ in range(rounds):
-        with tempfile.TemporaryDirectory() as directory:
-            ours = float(subprocess.check_output(["raft-cluster", "run", "-q", "--", sys.executable,
-                                                  __file__, "raftkit"]))
-            theirs = measure_rq(directory)
-        print(f"raftkit {ours:.0f} tasks/s, RQ {theirs:.0f} tasks/s, ratio {ours / theirs:.1f}")
+        ours = float(subprocess.check_output(["raft-cluster", "run", "--", sys.executable, __file__, "raftkit"]))
+        print(f"raftkit: {ours:.0f} tasks/s")
+        for worker_class in "Worker", "SimpleWorker":
+            with tempfile.TemporaryDirectory() as directory:
+                theirs = measure_rq(directory, worker_class)
+            print(f"RQ's {worker_class}: {theirs:.0f} tasks/s; raftkit has {ours / theirs:.1f} times that")
 
 
 if __name__ == "__main__":
