@@ -51,7 +51,8 @@ try_wrong_arguments(void)
 {
 	const struct rk_kept_run done = {.is_done = true};
 
-	CHECK(keep((struct rk_kept_run){.out = {"", RK_OUTPUT_BYTES + 1}}) ==
+	CHECK(keep((struct rk_kept_run){
+		      .out = {.data = "", .len = RK_OUTPUT_BYTES + 1}}) ==
 	      RK_USAGE);
 	/* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange) */
 	CHECK(keep((struct rk_kept_run){.end = RK_JOB_NO_RETRY + 1}) ==
@@ -75,18 +76,20 @@ run_twice(void)
 	CHECK(keep((struct rk_kept_run){.is_done = true}) == RK_USAGE);
 	take_job();
 	try_wrong_arguments();
-	CHECK(keep((struct rk_kept_run){.took_ms = 7,
-					.end = RK_JOB_NO_RETRY,
-					.number = 22,
-					.errors = {"no", 2, 5}}) == RK_OK);
+	CHECK(keep((struct rk_kept_run){
+		      .took_ms = 7,
+		      .end = RK_JOB_NO_RETRY,
+		      .number = 22,
+		      .errors = {.data = "no", .len = 2, .cut = 5}}) == RK_OK);
 	CHECK(rk_worker_failed(client, worker, RK_JOB_NO_RETRY, 22, nullptr,
 			       &err) == RK_OK);
 	CHECK(rk_worker_flush(client, worker, &err) == RK_OK);
 	CHECK(rk_group_retry(client, "g", &all, &count, &err) == RK_OK);
 	take_job();
-	CHECK(keep((struct rk_kept_run){.is_done = true,
-					.out = {binary, sizeof binary},
-					.errors = {"", 0}}) == RK_OK);
+	CHECK(keep((struct rk_kept_run){
+		      .is_done = true,
+		      .out = {.data = binary, .len = sizeof binary},
+		      .errors = {.data = ""}}) == RK_OK);
 	CHECK(rk_worker_done(client, worker, &err) == RK_OK);
 	CHECK(rk_worker_close(client, worker, &err) == RK_OK);
 }
