@@ -211,6 +211,7 @@ class _Nursery:
         os.kill(self._process, signal.SIGKILL)
         with suppress(ChildProcessError):
             os.waitpid(self._process, 0)
+        self._socket.close()
 
 
 class _Slot:

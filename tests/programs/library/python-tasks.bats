@@ -53,6 +53,13 @@ block_of_manual() { # N
 	awk -v n="$1" '/^```/ { fence++; next } fence == 2 * n - 1' "$ROOT/man/raftkit-tasks.7.md"
 }
 
+@test "tasks: the manual's test passes on a cluster of its own, without a warning" {
+	block_of_manual 1 >shop.py
+	block_of_manual 4 >test_shop.py
+	run -0 sh -c "$(block_of_manual 5)" 3>&-
+	[[ $output == *'Ran 1 test'* && $output != *Warning* ]]
+}
+
 @test "tasks: README's worker and caller" {
 	cluster_start 1
 	sed -n '/^```python/,/^```$/{ /^```/!p }' "$ROOT/README.md" >shop.py
