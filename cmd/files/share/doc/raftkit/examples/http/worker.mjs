@@ -57,7 +57,8 @@ async function request(method, path, {body, headers, signal, repeatOn = PASSING}
 			signal?.throwIfAborted();
 			if (error instanceof Refusal && !repeatOn.includes(error.status))
 				throw error;
-			console.error(`${member}: ${(error.cause ?? error).message}`);
+			if (error.status !== 404)
+				console.error(`${member}: ${(error.cause ?? error).message}`);
 		}
 		if (members[0] === member)
 			members.push(members.shift());
