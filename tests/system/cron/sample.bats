@@ -19,6 +19,9 @@ load site
 		grep 'has not succeeded for three minutes' mnt/said
 		for host in client host1 host2 host3; do on "$host" 'ln -s /mnt/bin/note /usr/local/bin/find'; done
 		start_cron client host1 host2 host3
+		# The jobs of @reboot must note their time before the clock moves.
+		have_booted() { [ "$(grep -c warm-cache mnt/runs)" -ge 4 ]; }
+		await at_second 1 have_booted
 		pass "$minutes"
 		runs_as_plain_cron 'warm-cache|find'
 		[ "$(grep -c warm-cache mnt/runs)" -eq 4 ]
