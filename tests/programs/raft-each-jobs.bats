@@ -299,8 +299,7 @@ await_frozen() { # INDEX...
 	before=$(lists_served)
 	raft-each -g g --await "$@" 2>said 3>&- &
 	waiter=$!
-	has_listed() { [ "$(lists_served)" -ge $((before + ($1 + 255) / 256)) ]; }
-	wait_for has_listed $#
+	wait_for has_served $((before + ($# + 255) / 256))
 	kill -STOP "$waiter"
 	raft-cluster restart 1 # It drops the request that waits.
 }
@@ -308,6 +307,10 @@ await_frozen() { # INDEX...
 lists_served() {
 	curl -fsS "$(url_of 1)/metrics" |
 		awk '/^raftkit_http_requests_total.*v1.jobs/ { all += $NF } END { print all + 0 }'
+}
+
+has_served() { # LISTS
+	[ "$(lists_served)" -ge "$1" ]
 }
 
 await_ends_with() { # STATUS
@@ -351,8 +354,7 @@ drop_many() {
 	raft-each -g g --await "$late" "$soon" 2>said 3>&- &
 	waiter=$!
 	# Three requests show that the group exists, and lacks these jobs. The fourth is for the delivery.
-	has_listed() { [ "$(lists_served)" -ge $((before + 4)) ]; }
-	wait_for has_listed
+	wait_for has_served $((before + 4))
 	forget_all
 	raft-each -g g --cancel "$late"
 	expect_status 1 wait "$waiter"

@@ -62,6 +62,7 @@ block_of_manual() { # N
 
 @test "tasks: README's worker and caller" {
 	cluster_start 1
+	# shellcheck disable=SC2016 # The backquotes are Markdown's.
 	sed -n '/^```python/,/^```$/{ /^```/!p }' "$ROOT/README.md" >shop.py
 	sh -c "exec $(grep -o "python3 -c '[^']*'" "$ROOT/README.md")" 3>&- &
 	[ "$(python3 -c "import shop; print($(grep -o 'shop.send[^`]*' "$ROOT/README.md"))")" = 'sent order 7' ]
