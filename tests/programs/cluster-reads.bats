@@ -90,6 +90,8 @@ header_of() { # NAME URL
 	leader=$(raft-status --leader)/v1/log
 	[ "$(header_of Raft-Level "$follower")" = linearizable ]
 	[ "$(header_of Raft-Stale-Ms "$follower")" -eq 0 ]
+	# A new cluster's leader knows its age from its first round on, which this read begins.
+	[ "$(header_of Raft-Stale-Ms "$leader")" -eq 0 ]
 	[ "$(header_of Raft-Level "$leader?level=leader")" = leader ]
 	[ "$(header_of Raft-Stale-Ms "$leader?level=leader")" -lt 5000 ]
 	[ "$(header_of Raft-Level "$follower?level=leader")" = linearizable ]
