@@ -3,6 +3,7 @@
 #include "ship/visit.h"
 
 #include <string.h>
+#include <unistd.h>
 
 #include "ship/inquiry.h"
 
@@ -137,6 +138,31 @@ has_vanished(const struct log *l, const struct answer *live)
 	       l->placement.found.inode != 0;
 }
 
+static bool
+lacks_state(const struct shipping *sh, const struct log *l)
+{
+	/* Another process may have made the state since the search. */
+	return !l->has_state && !state_exists(sh->base, l->path);
+}
+
+/* Give up all logs that have vanished, and judge their archives again. An
+ * earlier search may have seen those, but has left them to these logs. */
+static void
+search_without_vanished(struct search *s)
+{
+	for (size_t i = 0; i < s->all->count; i++) {
+		struct log *const l = s->all->items[i];
+		struct answer live;
+
+		if (l->is_obsolete || !lacks_state(s->all->shipping, l) ||
+		    access(l->path, F_OK) == 0)
+			continue;
+		ask_about_live(s->all, l, &live);
+		l->is_obsolete = !live.is_paused && has_vanished(l, &live);
+	}
+	search_anew(s);
+}
+
 /* Leave the log for its next turn, as an archive was paused. */
 static enum rk_code
 postpone(struct log *l)
@@ -159,8 +185,7 @@ visit(struct search *s, struct log *l,
 	if (l->awaits_search)
 		return postpone(l);
 	archives_begin_turn(&s->all->shipping->archives);
-	/* Another process may have made the state since the search. */
-	if (sh->has_many && !l->has_state && !state_exists(sh->base, l->path)) {
+	if (sh->has_many && lacks_state(sh, l)) {
 		ask_about_live(s->all, l, &live);
 		if (live.is_paused)
 			return postpone(l);
@@ -168,8 +193,7 @@ visit(struct search *s, struct log *l,
 			live.role.kind != ROLE_LIVE || has_vanished(l, &live);
 		/* What is left may belong to another log of its directory. */
 		if (has_vanished(l, &live) && !logfile_lacks_directory(l->path))
-			search_if_before(s,
-					 logfile_directory_changed_ns(l->path));
+			search_without_vanished(s);
 		/* A dangling link may lead to another log after a rotation. */
 		if (l->is_obsolete || live.type == TYPE_DANGLING)
 			return RK_OK;

@@ -305,24 +305,32 @@ count_calls() { # ARG...
 }
 
 @test "search: a new log's first archive comes first, if it is compressed just after the search" {
-	local tracer shipper
+	local tracer shipper dir
 	needs_strace
-	mkdir -p log/{first,new,z}
+	mkdir -p log/{first,new,y,z}
 	echo x >log/first/app.log
 	many -q "$PWD/log/*/*.log"
 	echo y >log/new/app.log
-	seq 3 >log/z/app-1.log
-	: >log/z/app.log
+	# The search that follows for y sees the archive of z, whose log is not known to be gone yet.
+	for dir in y z; do
+		seq -f "$dir%.0f" 3 >"log/$dir/app-1.log"
+		: >"log/$dir/app.log"
+	done
 	# The first state that is saved is that of log/new.
 	ASAN_OPTIONS=${ASAN_OPTIONS-}:detect_leaks=0 strace -o calls -e trace=/^rename -e inject=/^rename:signal=STOP:when=1 \
 		raft-ship -q --many -k host --state=state "$PWD/log/*/*.log" 3>&- &
 	tracer=$!
 	wait_for grep -qs 'stopped by SIGSTOP' calls
 	shipper=$(pgrep -P "$tracer")
-	gzip log/z/app-1.log
-	seq 4 6 >log/z/app.log
+	for dir in y z; do
+		gzip "log/$dir/app-1.log"
+		seq -f "$dir%.0f" 4 6 >"log/$dir/app.log"
+	done
+	sleep 0.1 # A search counts as later than a change only after a tick of the files' clock.
 	kill -CONT "$shipper"
 	wait "$tracer"
 	many -q "$PWD/log/*/*.log"
-	[ "$(raft-dump -k "host$PWD/log/z/*" --raw | xargs)" = '1 2 3 4 5 6' ]
+	for dir in y z; do
+		raft-dump -k "host$PWD/log/$dir/*" --raw | diff - <(seq -f "$dir%.0f" 6)
+	done
 }
