@@ -33,7 +33,7 @@ start_on() { # HOST COMMAND [ARG...]
 
 	browser_start
 	browser Emulation.setDeviceMetricsOverride \
-		"{\"width\":$width,\"height\":800,\"deviceScaleFactor\":1,\"mobile\":false}"
+		"{\"width\":$width,\"height\":1000,\"deviceScaleFactor\":1,\"mobile\":false}"
 	browser Emulation.setScrollbarsHidden '{"hidden":true}'
 	browse "$(url_of "$(leader_id)")/"
 	wait_for shows h1 'needs attention'
