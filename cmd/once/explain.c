@@ -434,8 +434,7 @@ probe(struct explanation *e, const struct crontab_line *line,
 
 	if (!become(e, line, user))
 		return ACCESS_GRANTED;
-	if (has_file && !e->cmd->json &&
-	    faccessat(AT_FDCWD, file, R_OK, AT_EACCESS) < 0)
+	if (has_file && faccessat(AT_FDCWD, file, R_OK, AT_EACCESS) < 0)
 		complain(e,
 			 "%s cannot read %s\n  let all users read the file; "
 			 "if its directory is closed to them, move the file to "

@@ -44,21 +44,28 @@ earlier_patterns() {
 
 leave_user() { # STATUS WHY
 	quoted=$(printf '%s\n' "$keys" | sed "s/'/'\\\\''/g")
-	error "$user is left without access: $2
+	error "$user is left as it is: $2
   to give it a new certificate, add any other patterns that it needs, and run
     on a member's host:  raft-setup invite --keys='$quoted' $name
     on this host:        raft-setup client --user=$user -"
 	[ "$outcome" -eq 7 ] || outcome=$1
 }
 
-admit_user() {
+admit_user() { # FILE
 	name=$user.$(uname -n) held=$(certificate_name)
 	find_earlier
 	keys=$({ needs_of_user 3 && earlier_patterns; } | LC_ALL=C sort -u | paste -sd ,)
-	if needs_of_user 2 | grep -qx unchecked; then
-		leave_user 7 'another user can write the crontab'
+	# The file decides who gets which keys.
+	if needs_of_user 2 | grep -qx unchecked || [ "$(stat -Lc %u -- "$1")" -ne 0 ]; then
+		leave_user 7 'a user other than root can write the crontab
+  give the file to root with chown and chmod go-w, or check the patterns below yourself'
+	elif printf '%s\n' "$name" | LC_ALL=C grep -qvxE '[A-Za-z0-9._-]{1,64}'; then
+		why="$name cannot be the name of a certificate" name=NAME
+		leave_user 7 "$why"
 	elif [ "$held" ] && [ "$held" != "$name" ]; then
 		leave_user 7 "its certificate has the name $held"
+	elif [ -z "$id" ] && needs_of_user 2 | grep -qx unknown; then
+		leave_user 3 'this host has no member, and no cluster answers; if it has a certificate, try again later'
 	elif [ -z "$id" ]; then
 		leave_user 3 'this host has no member'
 	elif needs_of_user 2 | grep -qx unknown; then
@@ -84,7 +91,7 @@ issue_certificate() {
 		changed "$user has the certificate of $name, for $keys"
 		admitted=$admitted$newline$user
 		;;
-	7) outcome=7 ;;
+	7) leave_user 7 'it has settings of its own' ;;
 	*) exit $status ;;
 	esac
 }
@@ -97,7 +104,7 @@ do_crontab() { # FILE
 	read_needs "$1"
 	[ "$needs" ] || fail 1 "$1 has no shared lines" 'see raft-once(1)'
 	for user in $(users_without_access); do
-		admit_user
+		admit_user "$1"
 	done
 	[ -z "$admitted" ] || read_needs "$1"
 	for user in $admitted; do

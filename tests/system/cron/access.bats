@@ -54,6 +54,10 @@ export ACCESS='
 		on host1 'exits 1 raft-setup crontab /mnt/shop'
 		crontab_with shop root backup www-data postgres >mnt/shop
 		on host1 'install -m 666 /mnt/shop /srv/open && exits 7 raft-setup crontab /srv/open'
+		# Its owner could name another crontab in it, and get all keys of that one.
+		crontab_with shop backup backup >mnt/own
+		on host1 'install -m 644 -o backup /mnt/own /srv/own && exits 7 raft-setup crontab /srv/own'
+		grep 'backup .* other than root can write' mnt/out
 		on host1 '[ ! -e /etc/raftkit/users ]'
 
 		on host1 'raft-setup invite --keys="logs/*" shipper | raft-setup client --user=backup -'
@@ -72,6 +76,22 @@ export ACCESS='
 
 		for id in 1 2 3; do on "host$id" "systemctl stop raftkit@$id"; done
 		on host1 'exits 4 raft-setup crontab /mnt/shop'
+	end
+}
+
+@test "access: an unusual name stops no other user, and a crontab that a user cannot read is a fault" {
+	with_cron <<-'end'
+		site_begin '2027-02-01 11:59'
+		on host1 "$ACCESS"
+		on host1 'echo al@corp:x:61003:61003::/:/bin/false >>/etc/passwd'
+		crontab_with shop root al@corp backup >mnt/shop
+		on host1 'exits 7 raft-setup crontab /mnt/shop'
+		grep 'al@corp .* cannot be the name' mnt/out
+		on host1 '[ "$(keys_of backup)" = "backup.host1 shop/backup/*" ]'
+
+		crontab_with shop root www-data >mnt/shop
+		on host1 'install -m 600 /mnt/shop /etc/cron.d && exits 1 raft-setup crontab /etc/cron.d/shop'
+		grep 'www-data cannot read' mnt/out
 	end
 }
 
