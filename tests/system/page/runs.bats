@@ -112,6 +112,42 @@ check_records() {
 	fails shows dialog secret
 }
 
+@test "runs: a run whose host is lost is the newest, and no older output stands in for it" {
+	raft-once --keep-output j -- echo first
+	run raft-once --force --keep-output --ttl=3s j -- sh -c 'kill -9 "$(ps -o ppid= -p $PPID)" $PPID'
+	browse "$(url_of 1)/"
+	wait_for shows '#jobs' lost
+	open_runs
+	matches .runs "$HOSTNAME – lost.*$HOSTNAME [0-9,]+ m?s done"
+	fails shows dialog 'The run of'
+	click '.runs tbody tr:nth-child(2)'
+	wait_for shows dialog first
+}
+
+@test "runs: a run is listed although the record of its start is erased" {
+	local i
+	for i in 1 2; do
+		put @once/j "began web1 try=$i since=2020-01-01T00:00:00.000Z" >began
+		put @once/j "failed web1 status=$i try=$i since=2020-01-01T00:00:00.000Z took=$i"
+	done
+	raft-forget --yes -q --erase "$(<began)"
+	browse "$(url_of 1)/"
+	open_runs
+	runs_are 'web1 2 ms failed, status 2' 'web1 1 ms failed, status 1'
+}
+
+@test "runs: an earlier try's output does not pass for that of a queue's failure" {
+	add a
+	expect_status 1 each --drain --keep-output --no-newline -- sh -c 'echo old; exit 3'
+	raft-each -g g --retry
+	expect_status 1 each --drain --message --no-newline -- sh -c 'echo new >&2; exit 7'
+	browse "$(url_of 1)/"
+	wait_for shows '#to-do' 'Show the output'
+	click '#to-do u'
+	wait_for shows dialog old
+	matches dialog 'with status 7 .*new.*last kept run.* status 3.*old'
+}
+
 check_failure() {
 	local link
 	wait_for shows '#to-do' 'Queue g: 2 jobs failed'
@@ -119,7 +155,7 @@ check_failure() {
 		click "$link"
 		wait_for shows dialog $'Standard output:\n\nb, line 4'
 		shows dialog "Queue g, job $job"
-		shows dialog 'Try 2 began at '
+		shows dialog 'last kept run is try 2'
 		shows dialog $'Standard error:\n\n'"$TAG"
 		is_true '!document.querySelector("img")'
 		picture "failure-$width"
