@@ -251,8 +251,18 @@ class Host:
                 paths.add(os.readlink(fd))
         return paths
 
+    def sleep_mark(self) -> str | None:
+        """Text that stays the same during one sleep of the shipper; None: it is awake."""
+        status = Path(f"/proc/{self.shipper.pid}/status").read_text()
+        return status[status.index("voluntary_ctxt"):] if "State:\tS" in status else None
+
+    def held_in_sleep(self) -> set[str]:
+        """Leave out the files that a busy shipper has opened only to look at them."""
+        mark, paths = self.sleep_mark(), self.held()
+        return paths if mark is not None and mark == self.sleep_mark() else set()
+
     def remove_once_held(self, logs: list[Log]) -> None:
-        wait_until_none("not held", lambda: {str(log.path) for log in logs} - self.held())
+        wait_until_none("not held", lambda: {str(log.path) for log in logs} - self.held_in_sleep())
         for log in logs:
             log.remove()
 
