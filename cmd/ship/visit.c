@@ -3,7 +3,6 @@
 #include "ship/visit.h"
 
 #include <string.h>
-#include <unistd.h>
 
 #include "ship/inquiry.h"
 
@@ -155,7 +154,7 @@ search_without_vanished(struct search *s)
 		struct answer live;
 
 		if (l->is_obsolete || !lacks_state(s->all->shipping, l) ||
-		    access(l->path, F_OK) == 0)
+		    path_exists(l->path))
 			continue;
 		ask_about_live(s->all, l, &live);
 		l->is_obsolete = !live.is_paused && has_vanished(l, &live);
