@@ -1,6 +1,7 @@
 /* raft-node.c - run one member of a cluster. */
 
 #include <assert.h>
+#include <malloc.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -395,6 +396,16 @@ is_witness(const struct config *c)
 	       strcasecmp(s.value, "on") == 0 || strcmp(s.value, "1") == 0;
 }
 
+/* Give large buffers back to the kernel when they are freed. Otherwise glibc
+ * moves them into its heap, whose gaps cost a witness up to 7 MB. */
+static void
+save_memory(void)
+{
+#ifdef __GLIBC__
+	mallopt(M_MMAP_THRESHOLD, 128 * 1024);
+#endif
+}
+
 int
 main(int argc, char **argv)
 {
@@ -431,8 +442,10 @@ main(int argc, char **argv)
 	} else {
 		/* A witness may share the options of the data members. */
 		if (command == commands && argv[optind] == nullptr &&
-		    is_witness(&c))
+		    is_witness(&c)) {
 			c.program = (struct program_options){};
+			save_memory();
+		}
 		program = program_parse(&c.cmd, &c.program, argv + optind);
 		status = command == commands ? serve_run(&c, program)
 					     : check_run(&c.cmd, &program);
