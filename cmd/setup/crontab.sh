@@ -56,7 +56,7 @@ admit_user() { # FILE
 	find_earlier
 	keys=$({ needs_of_user 3 && earlier_patterns; } | LC_ALL=C sort -u | paste -sd ,)
 	# The file decides who gets which keys.
-	if needs_of_user 2 | grep -qx unchecked || [ "$(stat -Lc %u -- "$1")" -ne 0 ]; then
+	if needs_of_user 2 | grep -qx unchecked || [ "$(stat -Lc %u -- "$1")" != 0 ]; then
 		leave_user 7 'a user other than root can write the crontab
   give the file to root with chown and chmod go-w, or check the patterns below yourself'
 	elif printf '%s\n' "$name" | LC_ALL=C grep -qvxE '[A-Za-z0-9._-]{1,64}'; then
