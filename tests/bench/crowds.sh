@@ -10,14 +10,14 @@ post_to_queue() { # PATH [BODY]
 }
 
 join_queue() { # HOST TRIES
-	post_to_queue "workers/g?key=jobs&tries=$2&backoff=1h&ttl=1h&host=$1" | jq -nr 'input.worker // error'
+	post_to_queue "workers/g?key=jobs&tries=$2&backoff=1h&ttl=1h&host=$1" | jq -nr 'input.worker // error("no worker")'
 }
 
 # Report the last claim, and get the next one. `claim' is 0 if there is none.
 take_jobs() { # WORKER MOST END
 	claim=$(post_to_queue "take/g?worker=$1&most=$2" \
 		"{\"claim\":${claim:-0},\"index\":1,\"last\":999999999,\"end\":\"$3\",\"number\":1}" |
-		jq -n 'input.claim // error')
+		jq -n 'input.claim // error("no claim")')
 }
 
 fail_jobs() { # COUNT END
