@@ -280,8 +280,8 @@ client_wants_leader(const struct client *c)
 	       (!client_is_at_socket(c) && c->call_count >= TLS_CALLS);
 }
 
-void
-client_discover(struct client *c)
+static void
+discover(struct client *c, bool will_follow)
 {
 	const struct client_request request = {.path = "/v1/status",
 					       .once = true};
@@ -307,6 +307,12 @@ client_discover(struct client *c)
 	if (!client_wants_leader(c) ||
 	    json_get_text(c->reply.json, "leader_url", &leader, &ignored))
 		return;
+	/* A follower whose leader is far commits its own clients' entries
+	 * sooner than the leader could tell them. */
+	if (c->reply.is_same_host && c->reply.is_leader_far)
+		c->stays_until_ms = c->discover_ms;
+	if (c->reply.is_same_host && (c->reply.is_leader_far || will_follow))
+		return;
 	at = client_endpoint(c, leader, c->at);
 	if (at != c->at && may_switch_to(c, &c->endpoints[at])) {
 		/* It would cost the process a descriptor for nothing. */
@@ -318,6 +324,18 @@ client_discover(struct client *c)
 		c->at != at || strcmp(c->endpoints[at].url, leader) != 0
 			? c->discover_ms
 			: 0;
+}
+
+void
+client_discover(struct client *c)
+{
+	discover(c, false);
+}
+
+void
+client_discover_to_follow(struct client *c)
+{
+	discover(c, true);
 }
 
 void

@@ -1,20 +1,27 @@
 """held_replies.py PORT=PORT... - proxies in front of members, which can keep replies back.
 
 Each listens on the first PORT of 127.0.0.1, and passes connections on to the second. While the
-file `held` exists, no reply to a leader's append or heartbeat gets through.
+file `held` exists, no reply to a leader's append gets through; while `all-held` exists, nor does
+a reply to its heartbeat. All other replies are 10 ms late, so the followers find the leader far.
 """
 
 import asyncio
 import contextlib
 import os
 import sys
+from collections.abc import Awaitable, Callable
 
 
-async def copy(source: asyncio.StreamReader, sink: asyncio.StreamWriter, may_be_held: bool) -> None:
+async def hold(reply: bytes) -> None:
+    while os.path.exists("all-held") or (b'"append-reply"' in reply and os.path.exists("held")):
+        await asyncio.sleep(0.01)
+
+
+async def copy(source: asyncio.StreamReader, sink: asyncio.StreamWriter,
+               delay: Callable[[bytes], Awaitable[None]]) -> None:
     with contextlib.suppress(OSError), contextlib.closing(sink):
         while data := await source.read(65536):
-            while may_be_held and os.path.exists("held"):
-                await asyncio.sleep(0.01)
+            await delay(data)
             sink.write(data)
 
 
@@ -26,8 +33,10 @@ async def serve(ports: str) -> None:
             head = await reader.readuntil(b"\r\n\r\n")
             replies, requests = await asyncio.open_connection("127.0.0.1", there)
             requests.write(head)
-            await asyncio.gather(copy(reader, requests, False),
-                                 copy(replies, writer, head.startswith(b"POST /v1/peer/")))
+            is_peer = head.startswith(b"POST /v1/peer/")
+            await asyncio.gather(
+                copy(reader, requests, lambda _: asyncio.sleep(0)),
+                copy(replies, writer, hold if is_peer else lambda _: asyncio.sleep(0.01)))
 
     await (await asyncio.start_server(connect, "127.0.0.1", here)).serve_forever()
 

@@ -4,16 +4,24 @@
 
 #include <string.h>
 
+#include "member/api/interim.h"
 #include "member/api/proxy.h"
 #include "member/cluster/clone.h"
 #include "member/cluster/standing.h"
 #include "member/reply/reply.h"
 #include "member/report/status.h"
+#include "net/wire/codec_members.h"
 
 void
 status_handle(struct node *n, struct inbound_request *r)
 {
 	clone_note_request(n, r);
+	/* A client decides by these whether to go to the leader. A witness
+	 * would only relay its requests. */
+	if (n->settings.witness == 0 && inbound_is_from_this_host(r))
+		inbound_add_number(r, HEADER_SAME_HOST, 1);
+	if (interim_is_wanted(n))
+		inbound_add_number(r, HEADER_FAR_LEADER, 1);
 	reply_json(n, r, status_object(n));
 }
 

@@ -294,7 +294,7 @@ diverged_reject_leader(struct node *n, const char *leader)
 	memcpy(m->foreign_leader, leader, MEMBER_INCARNATION);
 	m->foreign_ms = n->now_ms;
 	m->misled = true;
-	n->most_told.index = 0;
+	n->heard = (struct heard){.steady_ms = n->heard.steady_ms};
 	witness_forget_leader(n, leader);
 }
 

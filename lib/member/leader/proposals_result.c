@@ -309,7 +309,8 @@ proposal_replay(struct node *n, struct proposal *w)
 	}
 	if (w->reused != 0) {
 		proposal_fail_reused(n, w);
-	} else if (w->too_old && service_is_up_to_date(n)) {
+	} else if (w->too_old && service_is_up_to_date(n) &&
+		   machine_applied(n->machine) >= core_stored(n->core)) {
 		/* Before that, a session may be unknown only because its
 		 * entries are not applied yet. */
 		proposal_fail_too_old(n, w);

@@ -176,8 +176,7 @@ witness_hear(struct node *n, const struct peer_message *pm)
 	/* Requests overtake one another, and a new leader may know less. */
 	raise_to(w, pm->everywhere);
 	if (pm->committed != 0 && n->settings.witness != 0)
-		hear_commit(n, n->most_told.term == m->term ? n->most_told.index
-							    : 0);
+		hear_commit(n, n->heard.term == m->term ? n->heard.commit : 0);
 }
 
 bool

@@ -203,6 +203,25 @@ inbound_open_users(struct inbound *in, const char *path, struct rk_error *err)
 	return rc;
 }
 
+bool
+inbound_is_from_this_host(const struct inbound_request *r)
+{
+	union address own = {}, from = {};
+	socklen_t own_len = sizeof own, from_len = sizeof from;
+
+	if (inbound_is_gone(r) ||
+	    getsockname(r->link->conn.fd, &own.any, &own_len) < 0 ||
+	    getpeername(r->link->conn.fd, &from.any, &from_len) < 0)
+		return false;
+	if (r->link->is_loopback || own.any.sa_family == AF_UNIX)
+		return true;
+	/* The kernel connects to an address of its own from that address. */
+	return own.any.sa_family == AF_INET
+		       ? own.v4.sin_addr.s_addr == from.v4.sin_addr.s_addr
+		       : IN6_ARE_ADDR_EQUAL(&own.v6.sin6_addr,
+					    &from.v6.sin6_addr);
+}
+
 /* Links are grouped by a hash of the client's address without its port. */
 static void
 open_link(struct inbound *in, const struct inbound_listener *listener, int fd,

@@ -480,6 +480,17 @@ inbound_is_encrypted(const struct inbound_request *r)
 }
 
 bool
+inbound_is_from_this_host(const struct inbound_request *)
+{
+	return false;
+}
+
+void
+inbound_send_interim(struct inbound_request *)
+{
+}
+
+bool
 inbound_speaks_for(const struct inbound_request *r, rk_id member)
 {
 	(void)r;

@@ -455,3 +455,14 @@ network_mend(void)
 		}
 	}
 }
+
+bool __real_read_index_is_far(const struct node *n);
+bool __wrap_read_index_is_far(const struct node *n);
+
+/* Most plans have short delays, with which no follower would commit by itself.
+ */
+bool
+__wrap_read_index_is_far(const struct node *n)
+{
+	return world_now()->seed % 5 < 3 || __real_read_index_is_far(n);
+}

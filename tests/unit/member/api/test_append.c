@@ -33,6 +33,17 @@ struct fixture {
 	int event_fd;
 };
 
+/* What a follower may have committed; this member has none. */
+static rk_index offered;
+
+rk_index __wrap_core_stored(const struct core *c);
+
+rk_index
+__wrap_core_stored(const struct core *)
+{
+	return offered;
+}
+
 /* A member that has entries of term 1 has seen that term. */
 static void
 note_term(struct member *m)
@@ -82,6 +93,7 @@ setup(void **state)
 	struct server_start start = {.member = &member};
 	struct rk_error err = {.text = ""};
 
+	offered = 0;
 	write_directory(&f->m);
 	f->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	member.dir = f->m.dir;
@@ -176,6 +188,23 @@ leader_calls_a_session_expired_that_it_does_not_know(void **state)
 	assert_int_equal(core_last(f->node->core).index, SESSIONS + 2);
 }
 
+/* A follower may have acknowledged the session's first entry. So the machine
+ * must decide, when it has applied that one. */
+static void
+leader_calls_no_session_expired_before_it_has_applied_its_offers(void **state)
+{
+	struct fixture *f = *state;
+
+	while (machine_applied(f->node->machine) < SESSIONS + 2)
+		pass(f);
+	offered = SESSIONS + 3;
+	http_say(&f->client, "POST /v1/log HTTP/1.1\r\nHost: localhost\r\n"
+			     "Idempotency-Key: other/2\r\n"
+			     "Content-Length: 3\r\n\r\ntwo");
+	assert_int_equal(reply(f), 410);
+	assert_int_equal(core_last(f->node->core).index, SESSIONS + 3);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -184,6 +213,7 @@ main(void)
 	static const struct CMUnitTest tests[] = {
 		TEST(new_leader_calls_no_session_expired_that_it_has_yet_to_apply),
 		TEST(leader_calls_a_session_expired_that_it_does_not_know),
+		TEST(leader_calls_no_session_expired_before_it_has_applied_its_offers),
 	};
 
 	return unit_run("append", tests, LEN(tests));

@@ -76,6 +76,7 @@ void __wrap_reply_send_long(struct node *n, struct inbound_request *r,
 			    const char *type, struct bytes *body);
 void __wrap_outbound_cancel(struct outbound_call *call);
 uint64_t __wrap_outbound_moved_ms(struct outbound_call *call);
+bool __wrap_interim_is_wanted(const struct node *n);
 
 static struct asked *
 find(const struct inbound_request *r)
@@ -87,6 +88,12 @@ bool
 __wrap_node_is_leader(const struct node *n)
 {
 	(void)n;
+	return false;
+}
+
+bool
+__wrap_interim_is_wanted(const struct node *)
+{
 	return false;
 }
 

@@ -19,4 +19,7 @@ WRAP_test_proxy = -Wl,--wrap=node_is_leader,--wrap=members_leader_url \
 	-Wl,--wrap=inbound_scope,--wrap=inbound_client,--wrap=reply_charge \
 	-Wl,--wrap=outbound_start,--wrap=outbound_cancel,--wrap=outbound_was_sent \
 	-Wl,--wrap=outbound_reply_header,--wrap=inbound_add_number \
-	-Wl,--wrap=reply_send,--wrap=reply_send_long
+	-Wl,--wrap=reply_send,--wrap=reply_send_long,--wrap=interim_is_wanted
+WRAP_test_interim = -Wl,--wrap=node_entry_time_ms,--wrap=node_step \
+	-Wl,--wrap=incarnations_lists_other_directory
+WRAP_test_append = -Wl,--wrap=core_stored

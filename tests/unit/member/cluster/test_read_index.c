@@ -285,6 +285,33 @@ leader_says(const char *commit, const char *age)
 					      .status = 200});
 }
 
+/* Whether the leader is far after an answer that took this long. */
+static bool
+is_far_after(struct node *n, uint64_t elapsed_us)
+{
+	read_index_want(n, n->now_ms + 1);
+	read_index_tick(n);
+	request.header(request.user, slice_of("Raft-Commit: 7\r\n"));
+	request.header(request.user, slice_of("Raft-Now-Ms: 1\r\n"));
+	request.done(request.user, nullptr,
+		     &(struct outbound_reply){.outcome = OUTBOUND_OK,
+					      .status = 200,
+					      .elapsed_us = elapsed_us});
+	return read_index_is_far(n);
+}
+
+static void
+leader_is_far_only_while_all_its_answers_are_slow(void **state)
+{
+	is_follower = true;
+	assert_false(is_far_after(*state, 5000));
+	assert_false(is_far_after(*state, 5000));
+	assert_true(is_far_after(*state, 5000));
+	assert_true(is_far_after(*state, 300000));
+	assert_false(is_far_after(*state, 4999));
+	assert_false(is_far_after(*state, 5000));
+}
+
 static void
 age_of_the_leader_adds_to_a_followers_and_confirms_no_read(void **state)
 {
@@ -342,6 +369,9 @@ main(void)
 			setup_three, teardown),
 		cmocka_unit_test_setup_teardown(
 			age_of_the_leader_adds_to_a_followers_and_confirms_no_read,
+			setup_three, teardown),
+		cmocka_unit_test_setup_teardown(
+			leader_is_far_only_while_all_its_answers_are_slow,
 			setup_three, teardown),
 		cmocka_unit_test_setup_teardown(
 			follower_begins_a_round_if_its_leader_does_not_know_its_age,

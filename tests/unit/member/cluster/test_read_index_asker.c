@@ -47,7 +47,8 @@ __wrap_reply_send(struct node *, struct inbound_request *, int, const char *,
 {
 }
 
-/* `text` has the id, the term, the last index, its time, and the commit. */
+/* `text` has the id, the term, the last index, its time, the commit index and
+ * the round. */
 static bool
 is_answered(struct lone *l, const char *text)
 {
@@ -77,38 +78,39 @@ setup(void **state)
 static void
 leader_answers_once_it_has_committed_an_entry_of_its_term(void **state)
 {
-	assert_false(is_answered(*state, "2 2 2 1000 0"));
+	assert_false(is_answered(*state, "2 2 2 1000 0 0"));
 	lone_ack(*state, 2);
-	assert_true(is_answered(*state, "2 2 2 1000 0"));
+	assert_true(is_answered(*state, "2 2 2 1000 0 0"));
 }
 
 static void
 asker_of_another_term_confirms_nothing(void **state)
 {
 	lone_ack(*state, 2);
-	assert_false(is_answered(*state, "2 1 1 1000 0"));
-	assert_false(is_answered(*state, "2 3 2 1000 0"));
+	assert_false(is_answered(*state, "2 1 1 1000 0 0"));
+	assert_false(is_answered(*state, "2 3 2 1000 0 0"));
 }
 
 static void
 asker_that_knows_more_than_the_leader_confirms_nothing(void **state)
 {
 	lone_ack(*state, 2);
-	assert_true(is_answered(*state, "2 2 2 1000 2"));
-	assert_false(is_answered(*state, "2 2 2 1000 3"));
-	assert_false(is_answered(*state, "2 2 2 1001 2"));
-	assert_false(is_answered(*state, "2 2 3 1000 2"));
+	assert_true(is_answered(*state, "2 2 2 1000 2 0"));
+	assert_false(is_answered(*state, "2 2 2 1000 3 0"));
+	assert_false(is_answered(*state, "2 2 2 1000 2 1"));
+	assert_false(is_answered(*state, "2 2 2 1001 2 0"));
+	assert_false(is_answered(*state, "2 2 3 1000 2 0"));
 }
 
 static void
 asker_must_be_that_member_and_a_quorum_with_the_leader(void **state)
 {
 	lone_ack(*state, 2);
-	assert_false(is_answered(*state, "3 2 2 1000 0"));
-	assert_false(is_answered(*state, "2 2 2 1000"));
-	assert_false(is_answered(*state, "2 2 2 x 0"));
-	lone_configure(*state, 12345, 0);
+	assert_false(is_answered(*state, "3 2 2 1000 0 0"));
 	assert_false(is_answered(*state, "2 2 2 1000 0"));
+	assert_false(is_answered(*state, "2 2 2 x 0 0"));
+	lone_configure(*state, 12345, 0);
+	assert_false(is_answered(*state, "2 2 2 1000 0 0"));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, lone_teardown)

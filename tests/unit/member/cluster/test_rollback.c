@@ -4,6 +4,7 @@
 #include "unit.h"
 
 #include "entry/line.h"
+#include "lone.h"
 #include "member/cluster/rollback.h"
 #include "peers.h"
 
@@ -131,6 +132,34 @@ higher_commit_index_of_this_term_shows_what_was_forgotten(void **state)
 	assert_int_equal(forgotten_by(*state, TERM - 1, 2), 0);
 }
 
+/* The leader has committed entry 1, and has offered entry 2. */
+static void
+follower_may_have_committed_an_offered_entry_but_was_not_told_so(void **)
+{
+	struct peer_message reply = {
+		.message = {MESSAGE_APPEND_REPLY, .term = 1}, .committed = 2};
+	static struct node leader;
+	struct lone l;
+
+	lone_init(&l, 123);
+	lone_start(&l);
+	lone_lead_on(&l);
+	lone_step(&l, (struct event){.type = EVENT_PROPOSE,
+				     .as.propose = {1, 1, l.sizes, true}});
+	lone_persist(&l);
+	leader.core = l.core;
+	reply.ahead = 1;
+	rollback_compare(&leader, &reply);
+	assert_int_equal(reply.message.forgotten, 0);
+	reply.ahead = 0;
+	rollback_compare(&leader, &reply);
+	assert_int_equal(reply.message.forgotten, 2);
+	reply.committed = reply.ahead = 3;
+	rollback_compare(&leader, &reply);
+	assert_int_equal(reply.message.forgotten, 3);
+	lone_close(&l);
+}
+
 /* What the follower answers to a heartbeat of member 2. */
 static rk_index
 recalled(struct node *n, rk_term term, rk_index committed)
@@ -217,6 +246,7 @@ main(void)
 		TEST(append_beyond_the_log_is_no_fork),
 		TEST(reply_with_another_entry_shows_what_was_forgotten),
 		TEST(higher_commit_index_of_this_term_shows_what_was_forgotten),
+		TEST(follower_may_have_committed_an_offered_entry_but_was_not_told_so),
 		TEST(follower_recalls_a_higher_commit_index_only_within_a_term),
 		TEST(only_a_witness_that_knows_more_than_was_told_reports_a_loss),
 		TEST(restarted_follower_recalls_its_commit_index_in_its_first_reply),

@@ -13,3 +13,5 @@ WRAP_test_reach = -Wl,--wrap=outbound_start,--wrap=outbound_cancel \
 	-Wl,--wrap=outbound_awaits_kernel,--wrap=outbound_reply_header \
 	-Wl,--wrap=outbound_moved_ms,--wrap=outbound_was_sent \
 	-Wl,--wrap=outbound_resolve,--wrap=inbound_counts,--wrap=outbound_resent
+WRAP_test_warm = -Wl,--wrap=node_ask,--wrap=members_url,--wrap=read_index_is_far \
+	-Wl,--wrap=pair_is_possible
