@@ -131,6 +131,25 @@ def install(log, effect):
         log.configurations = [(at["index"], Configuration.of(at))]
 
 
+class Offers:
+    """What the leader of a term lets followers commit. These facts outlast the
+    leader, as its notices may arrive late."""
+
+    def __init__(self) -> None:
+        self.last = 0  # An offer includes all entries before it.
+        self.stored = 0  # The last of these entries on the leader's disk.
+        # For each member, `stored` when it was last a quorum with the leader.
+        self.pairs: dict[int, int] = {}
+
+    def update(self, leader: "Member") -> None:
+        """The leader may send a notice after any of its steps."""
+        self.stored = min(self.last, leader.disk.log.last)
+        configuration = leader.log.configuration()
+        for k in configuration.members() - {leader.id}:
+            if configuration.is_quorum({leader.id, k}):
+                self.pairs[k] = self.stored
+
+
 class Member:
     """The variables of one member."""
 
@@ -153,6 +172,7 @@ class Member:
         self.leader = 0  # Who leads this term, as far as it has heard.
         self.heard_ms = 0  # When it last heard that leader.
         self.has_lost = False  # Its disk has once lost data.
+        self.notice = (0, 0)  # The newest (term, index) on a leader's disk, as told.
         # Of a candidate.
         self.prevotes = set()
         self.prevote_requests = set()
@@ -195,8 +215,9 @@ class Cluster:
         self.entries = {}  # (index, term): (term before, configuration)
         self.offered = set()  # (to, last index) of the snapshots that were sent.
         self.committed = {}  # index: term
-        self.commits = {}  # term of a leader: what it has committed last
-        self.acknowledged = 0  # The last entry that a client knows of.
+        self.commits = {}  # term of a leader: the last entry committed in it
+        self.highest_commit = 0  # Of any member, at any time.
+        self.offers: dict[int, Offers] = {}  # Of each term with a recorded leader.
 
     def send(self, message):
         self.sent[route(message)].append(content(message))

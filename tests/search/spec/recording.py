@@ -172,7 +172,7 @@ def read(path):
 
 def merge(paths, c):
     """The steps of one cluster `c` from several files, in an order in which
-    each message is sent before it is received. The clocks may differ."""
+    each message or notice is sent before it is received. The clocks may differ."""
     c.is_merged = True
     files = [read(path) for path in paths]
     heads = {file: next(file, None) for file in files}
@@ -182,6 +182,10 @@ def merge(paths, c):
         return step
 
     def waits_for(step):
+        if step.event.get("event") == "leader_stored":
+            term, index = step.event["term"], step.event["index"]
+            if term in c.offers and c.offers[term].pairs.get(step.core, 0) < index:
+                return c.leaders[term]
         m = step.event.get("message")
         return m["from"] if m and not c.was_sent(m) else None
 

@@ -10,7 +10,7 @@ import copy
 import functools
 import math
 
-from model import Configuration, Disk, Log, Member, install
+from model import Cluster, Configuration, Disk, Log, Member, Offers, install
 
 TLA = "etcdraft.tla"
 
@@ -164,6 +164,7 @@ def start(c, step):
         c.committed.setdefault(i.commit, term) == term,
         f"it takes entry {i.commit} of term {term} for committed",
     )
+    c.highest_commit = max(c.highest_commit, i.commit)
     c.members[i.id] = i
 
 
@@ -294,6 +295,7 @@ def BecomeLeader(c, i):
         )
     i.role, i.leader = "leader", i.id
     i.first = i.log.last + 1
+    c.offers[i.term] = Offers()
     i.match = {}
     i.round, i.rounds = 0, {}
     i.reads.clear()
@@ -525,8 +527,53 @@ def AdvanceCommitIndex(c, i, index):
             has_on_disk(c, k, index, term),
             f"member {k} does not have entry {index} on disk",
         )
+    commit_in_term(c, i, index)
+
+
+def commit_in_term(c: Cluster, i: Member, index: int) -> None:
+    """All leaders of later terms must have this entry: see BecomeLeader."""
     commit_to(c, i, index)
-    c.commits[i.term] = index
+    c.commits[i.term] = max(c.commits.get(i.term, 0), index)
+
+
+@action("raftkit")
+def OfferEntries(c: Cluster, i: Member, last: int) -> None:
+    must(i.role == "leader", "it does not lead")
+    c.offers[i.term].last = last
+
+
+@action("raftkit")
+def HandleStoredNotice(c: Cluster, i: Member, index: int, term: int) -> None:
+    i.notice = max(i.notice, (term, index))
+
+
+@action("raftkit")
+def CommitAsPair(c: Cluster, i: Member, index: int) -> None:
+    """A follower commits on the evidence that AdvanceCommitIndex asks of a leader.
+
+    The two must have been a quorum of the leader's latest configuration at some
+    moment when the offered entry was on the leader's disk. The leader could have
+    committed then, had it known of the follower's copy, so a later change of
+    members does not matter. A leader without a recording is believed."""
+    term = i.log.term(index)
+    must(
+        term == i.term,
+        f"entry {index} is of term {term}, not of its current term (thesis, 3.6.2)",
+    )
+    must(i.disk.log.term(index) == term, f"entry {index} is not on its own disk")
+    if offers := c.offers.get(term):
+        leader = c.leaders[term]
+        must(index <= offers.last, f"leader {leader} has not offered entry {index}")
+        must(index <= offers.stored, f"leader {leader} has not stored entry {index}")
+        must(
+            index <= offers.pairs.get(i.id, 0),
+            f"it and leader {leader} were never a quorum after entry {index} was stored",
+        )
+    must(
+        i.notice[0] == term and index <= i.notice[1],
+        f"it has no notice of entry {index} from the leader of term {term}",
+    )
+    commit_in_term(c, i, index)
 
 
 @action(TLA)
@@ -729,19 +776,24 @@ def SendTimeoutNow(c, i, m):
 @action("6.4")
 def BeginRead(c, i, token):
     must(i.role == "leader", "it does not lead")
-    acknowledged = 0 if c.is_merged else c.acknowledged
-    i.reads[token].append((i.commit, i.round, acknowledged))
+    anywhere = 0 if c.is_merged else c.highest_commit
+    offered = max(c.offers[i.term].pairs.values(), default=0)
+    i.reads[token].append((i.commit, i.round, anywhere, offered))
 
 
 @action("6.4")
 def AnswerRead(c, i, read):
-    commit, after, acknowledged = i.reads[read["token"]].popleft()
+    commit, after, anywhere, offered = i.reads[read["token"]].popleft()
     must(i.role == "leader", "it does not lead")
     must(i.commit >= i.first, "no entry of this term is committed yet")
     must(read["index"] >= max(commit, i.first), f"it had committed {commit}")
     must(
-        read["index"] >= acknowledged,
-        f"entry {acknowledged} was acknowledged before the read began",
+        read["index"] >= anywhere,
+        f"a member had committed entry {anywhere} when the read began",
+    )
+    must(
+        read["index"] >= offered,
+        f"a follower could commit entry {offered} when the read began",
     )
     heard = {k for k, number in i.rounds.items() if number > after} | {i.id}
     must(
@@ -755,7 +807,6 @@ def AnswerClient(c, i, result):
     last = result["index"] + result["count"] - 1
     must(last <= i.commit, f"it has committed {i.commit}")
     must(i.log.term(last) in (None, result["term"]), "the entry has another term")
-    c.acknowledged = max(c.acknowledged, last)
 
 
 @action("3.5")

@@ -5,6 +5,7 @@ accord. What no action explains is not allowed.
 """
 
 import rules
+from model import Cluster, Member
 from rules import must
 
 ROLES = {"learner": "follower"}  # A learner is a follower without a vote.
@@ -123,6 +124,12 @@ def time(c, i, event, d):
 def propose(c, i, event, d):
     c.action = "ClientRequest"
     rules.check_no_transfer(i)
+    if event.get("offered"):
+        rules.OfferEntries(c, i, d["persist"]["append"]["to"] - 1)
+
+
+def leader_stored(c: Cluster, i: Member, event: dict, d: dict) -> None:
+    rules.HandleStoredNotice(c, i, event["index"], event["term"])
 
 
 def transfer(c, i, event, d):
@@ -165,6 +172,7 @@ EVENTS = {  # The others only have effects.
     "receive": receive,
     "time": time,
     "propose": propose,
+    "leader_stored": leader_stored,
     "transfer": transfer,
     "persisted": persisted,
     "persist_failed": persist_failed,
@@ -272,7 +280,9 @@ def explain(c, i, event, d):
     if event["event"] in EVENTS:
         EVENTS[event["event"]](c, i, event, d)
     commit = rules.committed_by(i, d)
-    if commit > i.commit:
+    if commit > i.commit and i.role == "follower":
+        rules.CommitAsPair(c, i, commit)
+    elif commit > i.commit:
         rules.AdvanceCommitIndex(c, i, commit)
     elections(c, i, event, d)
     own_entries(c, i, event, d)
@@ -282,6 +292,9 @@ def explain(c, i, event, d):
     sends(c, i, event, d)
     answers(c, i, d)
     roles(c, i, d)
+    if i.role == "leader":
+        c.offers[i.term].update(i)
+    c.highest_commit = max(c.highest_commit, i.commit)
 
 
 def follow(c, step):

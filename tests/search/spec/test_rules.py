@@ -1,13 +1,15 @@
 #!/usr/bin/env python3
 """test_rules.py - the checker refuses a recording in which one fact is wrong
 
-life.txt gives a sound recording. Each test changes one fact in it, and names
-the action and a part of the reason for which the checker must refuse it. TAP.
+life.txt and pair.txt give sound recordings. Each test changes one fact in one,
+and names the action and a part of the reason for which the checker must refuse
+it. TAP.
 """
 
 import copy
 import os
 import sys
+from unittest import mock
 
 import recording
 import rules
@@ -15,6 +17,9 @@ import steps
 from model import Cluster
 
 LIFE = os.path.join(os.path.dirname(__file__), "life.txt")
+PAIR = os.path.join(os.path.dirname(__file__), "pair.txt")
+
+Life = list[recording.Step]
 
 
 def verdict(life):
@@ -192,10 +197,119 @@ TESTS = {
 }
 
 
+# ---- the facts of pair.txt ----
+
+
+def position(life: Life, event: str) -> int:
+    """Where the first step with this event is."""
+    return next(n for n, s in enumerate(life) if s.event.get("event") == event)
+
+
+def write_position(life: Life) -> int:
+    """Where the leader writes entry 2."""
+    return position(life, "configure") - 2
+
+
+def commit_position(life: Life) -> int:
+    """Where member 2 writes entry 2, and commits it. The notice is just before."""
+    return position(life, "leader_stored") + 1
+
+
+def a_follower_commits_after_the_members_change(life: Life) -> None:
+    pass
+
+
+def a_follower_commits_before_its_write(life: Life) -> None:
+    n = commit_position(life)
+    life[n - 1].done["apply"] = life[n].done["apply"]
+
+
+def a_follower_commits_in_a_later_term(life: Life) -> None:
+    m = {**recording.MESSAGE, "type": "vote_reply", "from": 9, "to": 2, "term": 2}
+    event = {"core": 2, "now": 0, "event": "receive", "message": m}
+    done = {"rc": 0, "persist": {"seq": 99, "term": 2, "vote": 0}}
+    life.insert(commit_position(life), recording.Step(PAIR, 0, event, done))
+
+
+def a_follower_commits_without_a_notice(life: Life) -> None:
+    del life[position(life, "leader_stored")]
+
+
+def the_entry_is_not_offered(life: Life) -> None:
+    life[position(life, "propose")].event["offered"] = False
+
+
+def the_leader_has_not_stored_the_entry(life: Life) -> None:
+    del life[write_position(life)]
+
+
+def the_members_change_before_the_leader_stores(life: Life) -> None:
+    write = life.pop(write_position(life))
+    life.insert(position(life, "configure") + 1, write)
+
+
+def the_leader_has_no_recording(life: Life) -> None:
+    life[:] = [s for s in life if s.core == 2]
+
+
+def an_unrecorded_leader_sends_no_notice(life: Life) -> None:
+    the_leader_has_no_recording(life)
+    a_follower_commits_without_a_notice(life)
+
+
+def each_member_has_its_own_file(life: Life) -> None:
+    """The follower's file comes first, so its notice must wait for the leader."""
+    files = [[s for s in life if s.core == core] for core in (2, 3, 1)]
+    c = Cluster()
+    life.clear()
+    with mock.patch.object(recording, "read", iter):
+        for step in recording.merge(files, c):
+            life.append(step)
+            steps.follow(c, step)
+
+
+def a_read_misses_an_offer(life: Life) -> None:
+    reads = (read for s in life for read in s.done.get("reads", ()))
+    next(read for read in reads if read["token"] == 2)["index"] = 1
+
+
+def a_read_misses_a_followers_commit(life: Life) -> None:
+    last(life, "reads")[0]["index"] = 1
+
+
+def a_new_leader_lacks_a_followers_commit(life: Life) -> None:
+    """Members 1 and 2 lose their disks, and member 3 has only entry 1."""
+    del life[commit_position(life) + 1 :]
+    stands = {"persist": {"seq": 99, "term": 2, "vote": 3}, "role": "candidate"}
+    asks = {**recording.MESSAGE, "type": "timeout_now", "from": 1, "to": 3, "term": 1}
+    vote = {**asks, "type": "vote_reply", "term": 2, "granted": True}
+    for m, done in (asks, stands), (vote, {}), ({**vote, "from": 2}, {"role": "leader"}):
+        event = recording.whole_event({"event": "receive", "message": m}, 3)
+        life.append(recording.Step(PAIR, 0, event, {"rc": 0, **done}))
+
+
+PAIR_TESTS = {
+    a_follower_commits_after_the_members_change: "",
+    a_follower_commits_before_its_write: "CommitAsPair: entry 2 is not on its own disk",
+    a_follower_commits_in_a_later_term: "CommitAsPair: entry 2 is of term 1, not of",
+    a_follower_commits_without_a_notice: "CommitAsPair: it has no notice of entry 2",
+    the_entry_is_not_offered: "CommitAsPair: leader 1 has not offered entry 2",
+    the_leader_has_not_stored_the_entry: "CommitAsPair: leader 1 has not stored entry 2",
+    the_members_change_before_the_leader_stores: "CommitAsPair: it and leader 1 were never",
+    the_leader_has_no_recording: "",
+    an_unrecorded_leader_sends_no_notice: "CommitAsPair: it has no notice of entry 2",
+    each_member_has_its_own_file: "",
+    a_read_misses_an_offer: "AnswerRead: a follower could commit entry 2",
+    a_read_misses_a_followers_commit: "AnswerRead: a member had committed entry 2",
+    a_new_leader_lacks_a_followers_commit: "BecomeLeader: it lacks entry 2",
+}
+
+
 def main():
-    life, failed = list(recording.read(LIFE)), False
-    for number, (change, reason) in enumerate(TESTS.items(), 1):
-        changed = copy.deepcopy(life)
+    life, pair, failed = list(recording.read(LIFE)), list(recording.read(PAIR)), False
+    tests = TESTS | PAIR_TESTS
+    for number, (change, reason) in enumerate(tests.items(), 1):
+        changed = copy.deepcopy(pair if change in PAIR_TESTS else life)
         change(changed)
         said = verdict(changed)
         fine = reason in said and bool(reason) == bool(said)
@@ -203,7 +317,7 @@ def main():
         print(f"{'ok' if fine else 'not ok'} {number} - {change.__name__}")
         if not fine:
             print(f"# {said or 'it is accepted'}; expected: {reason or 'nothing'}")
-    print(f"1..{len(TESTS)}")
+    print(f"1..{len(tests)}")
     return failed
 
 
