@@ -48,7 +48,7 @@ far_cluster() {
 
 far_load() { # RAFT-BENCH-OPTION...
 	far_cluster
-	measure_own raft-bench -J -d "$LENGTH" "$@"
+	measure_own raft-bench -e "$RAFT_ENDPOINTS" -J -d "$LENGTH" "$@"
 }
 
 # The load on members that speak only TLS, so a client in clear text would fail.

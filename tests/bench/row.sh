@@ -132,7 +132,7 @@ libraft_load() { # CLIENTS BATCH BYTES
 # another member.
 wan() { # RAFT-BENCH-OPTION...
 	with_rtt 50 far_cluster
-	raft-bench -J -d "$LENGTH" "$@" >"$work/json"
+	raft-bench -e "$RAFT_ENDPOINTS" -J -d "$LENGTH" "$@" >"$work/json"
 	end_own
 	jq -c --arg row "$row" '{row: $row, unit: "entries/s", value: .rate,
 		floor: (.clients * .batch / 0.1), p50_ms, p99_ms, errors} |
