@@ -63,7 +63,7 @@ measure_old() ( # As measure.
 	name=$1
 	shift
 	case $name in
-	etcd* | libraft* | nats* | pg* | redis*) return ;;
+	etcd* | libraft* | nats* | pg* | valkey*) return ;;
 	cpu) return ;; # It takes turns with the old programs by itself.
 	esac
 	[ "${OLD:-}" ] || return 0

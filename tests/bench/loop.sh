@@ -42,15 +42,15 @@ loop_etcd() { # COUNT
 	loop "$1" etcdctl --endpoints "http://127.0.0.1:$((base + 1))" put key x
 }
 
-loop_redis() { # COUNT
+loop_valkey() { # COUNT
 	port=$(shuf -n 1 -i 20000-32000)
 	mkdir "$work/own"
-	redis-server --bind 127.0.0.1 --port "$port" --dir "$work/own" \
+	valkey-server --bind 127.0.0.1 --port "$port" --dir "$work/own" \
 		--appendonly yes --appendfsync always >"$work/own.log" &
 	# shellcheck disable=SC2034 # It is for end_own.
 	pids=$!
 	trap end_own EXIT
 	trap 'exit 130' INT TERM
 	await_line "$work/own.log" 'Ready to accept'
-	loop "$1" redis-cli -e -p "$port" rpush log x
+	loop "$1" valkey-cli -e -p "$port" rpush log x
 }

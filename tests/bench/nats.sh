@@ -2,6 +2,12 @@
 # nats.sh - the lines of pipe.sh in three servers of NATS JetStream; for row.sh
 # shellcheck disable=SC2154 # work and nats_client are row.sh's, count is pipe.sh's.
 
+# PART with servers that sync each write before they acknowledge it.
+with_sync() { # PART [ARG...]
+	sync_interval=always
+	"$@"
+}
+
 # A server's name is its address, so that a client can connect to the leader.
 nats_config() { # ID
 	tls="tls { verify: true, ca_file: '$RAFT_TLS/ca.pem'
@@ -10,7 +16,7 @@ nats_config() { # ID
 	cat <<-end
 		server_name: '127.0.0.1:$((base + $1))'
 		listen: '127.0.0.1:$((base + $1))'
-		jetstream { store_dir: '$work/own$1' }
+		jetstream { store_dir: '$work/own$1'${sync_interval:+, sync_interval: $sync_interval} }
 		$tls
 		cluster {
 			name: bench
@@ -23,7 +29,6 @@ nats_config() { # ID
 
 # Sets $url to the leader of a new stream.
 nats_cluster() {
-	PATH=$PATH:/usr/sbin:build/debian/nats-server/usr/sbin
 	base=$(shuf -n 1 -i 20000-32000) pids=''
 	trap end_own EXIT
 	trap 'exit 130' INT TERM

@@ -21,7 +21,7 @@ def beside($peer; $samples; f):
 	"p99 ms", "x floor", "CPU s/1000", "x floor", "of the leader",
 	"syncs/1000", "x floor", "bytes/entry", "peak RSS MB", "errors",
 	"x etcd", "CPU x etcd", "x etcd's HTTP", "x libraft", "x NATS",
-	"x PostgreSQL", "x Redis", "x old",
+	"x NATS that syncs", "x PostgreSQL", "x Valkey", "x old",
 	"CPU x old", "n"]
 	| "| " + join(" | ") + " |", (map("---") | "|" + join("|") + "|")),
 (. as $samples | reduce .[] as $s ([]; if any(.[]; .[0].row == $s.row)
@@ -42,8 +42,9 @@ def beside($peer; $samples; f):
 	beside("etcdhttp"; $samples; .value),
 	beside("libraft"; $samples; .value),
 	beside("nats"; $samples; .value),
+	beside("natssync"; $samples; .value),
 	beside("pg"; $samples; .value),
-	beside("redis"; $samples; .value),
+	beside("valkey"; $samples; .value),
 	beside("old"; $samples; .value),
 	beside("old"; $samples; .cpu_s_per_1000),
 	(length | tostring)]

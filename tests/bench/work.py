@@ -1,6 +1,6 @@
-"""work.py - run jobs in a queue of raftkit, PostgreSQL or Redis, and print samples as JSON
+"""work.py - run jobs in a queue of raftkit, PostgreSQL or Valkey, and print samples as JSON
 
-usage: work.py ROW raftkit|postgresql:PORT|redis:PORT LOAD [NUMBER...]
+usage: work.py ROW raftkit|postgresql:PORT|valkey:PORT LOAD [NUMBER...]
 
 LOAD is one of the functions in LOADS. Each job counts its runs in shared memory. There is no
 sample unless each job has run as often as it should.
@@ -162,7 +162,7 @@ class PostgreSQL(Queue):
                 select.select([connection], [], [], BACKOFF_S)
 
 
-class Redis(Queue):
+class Valkey(Queue):
     """A stream with a consumer group. A job that fails is added again, without a backoff."""
 
     def __init__(self, port: int) -> None:
@@ -174,7 +174,7 @@ class Redis(Queue):
         commands = self.producer.pipeline(transaction=False)
         for number in numbers:
             commands.xadd("jobs", {"data": data_of(number)})
-        commands.wait(1, 0).execute()
+        commands.wait(1, 0).execute()  # WAITAOF takes a second for each call in Valkey 9.1.
 
     def work(self, jobs: Jobs) -> None:
         commands = self.connect().pipeline(transaction=False)
@@ -277,7 +277,7 @@ def main() -> None:
     row, system, load, *numbers = sys.argv[1:]
     name, _, port = system.partition(":")
     logging.disable()
-    queue = {"postgresql": PostgreSQL, "redis": Redis}[name](int(port)) if port else Raftkit()
+    queue = {"postgresql": PostgreSQL, "valkey": Valkey}[name](int(port)) if port else Raftkit()
     try:
         for sample in LOADS[load](queue, *map(int, numbers)):
             print(json.dumps({"row": row + str(sample.pop("part", ""))} | sample), flush=True)

@@ -1,10 +1,9 @@
 #!/bin/sh
-# work.sh - queues and locks, beside PostgreSQL, Redis and etcd; for row.sh
+# work.sh - queues and locks, beside PostgreSQL, Valkey and etcd; for row.sh
 # shellcheck disable=SC2154 # work, here and row are row.sh's, urls is etcd.sh's.
 
-# Debian's Python, as it has the clients of the peers.
 work_run() { # SYSTEM LOAD [NUMBER...]
-	/usr/bin/python3 -B "$here/work.py" "$row" "$@"
+	python3 -B "$here/work.py" "$row" "$@"
 }
 
 # With $OLD, the module and the library are those of its tree.
@@ -18,28 +17,20 @@ work_raftkit() { # LOAD [NUMBER...]
 
 # PostgreSQL refuses to run as root.
 as_postgres() { # PROGRAM [ARG...]
-	program=$PG_BIN/$1
-	shift
 	if [ "$(id -u)" -eq 0 ]; then
-		exec env -C / setpriv --reuid=nobody --regid=nogroup --clear-groups "$program" "$@"
+		exec env -C / setpriv --reuid=nobody --regid=nogroup --clear-groups "$@"
 	fi
-	exec "$program" "$@"
+	exec "$@"
 }
 
 # A primary, and a standby that has each commit on its disk.
 work_postgresql() { # LOAD [NUMBER...]
-	port=$(shuf -n 1 -i 20000-32000) pids='' root=''
+	port=$(shuf -n 1 -i 20000-32000) pids=''
 	own=$work/own
 	trap 'kill -INT $pids 2>/dev/null; wait; rm -rf "$own"' EXIT
 	trap 'exit 130' INT TERM
 	chmod o+x "$work"
 	mkdir -m 777 "$own"
-	if [ -e build/debian/patroni-postgresql ]; then
-		root=$own/root
-		cp -a build/debian/patroni-postgresql "$root"
-	fi
-	# shellcheck disable=SC2046 # A word for each variable.
-	export $(sh "$here/../system/postgresql/paths.sh" "$root")
 	(as_postgres initdb -D "$own/1" -A trust -U bench --locale=C) >"$own/log"
 	as_postgres postgres -D "$own/1" -h 127.0.0.1 -p "$port" -k '' \
 		-c 'synchronous_standby_names=*' -c max_connections=300 2>"$own/1.log" &
@@ -54,21 +45,21 @@ work_postgresql() { # LOAD [NUMBER...]
 }
 
 # A primary and a replica, which both sync each write.
-work_redis() { # LOAD [NUMBER...]
+work_valkey() { # LOAD [NUMBER...]
 	port=$(shuf -n 1 -i 20000-32000) pids='' primary='no one'
 	trap end_own EXIT
 	trap 'exit 130' INT TERM
 	for id in 0 1; do
 		mkdir "$work/own$id"
 		# shellcheck disable=SC2086 # Two words.
-		redis-server --bind 127.0.0.1 --port $((port + id)) --dir "$work/own$id" \
+		valkey-server --bind 127.0.0.1 --port $((port + id)) --dir "$work/own$id" \
 			--appendonly yes --appendfsync always --repl-diskless-sync-delay 0 \
 			--replicaof $primary >"$work/own$id.log" &
 		pids="$pids $!" primary="127.0.0.1 $port"
 		await_line "$work/own$id.log" 'Ready to accept'
 	done
-	await_line "$work/own1.log" 'AOF rewrite finished successfully'
-	work_run "redis:$port" "$@"
+	await_line "$work/own1.log" 'Reused RDB file from primary sync as AOF base file'
+	work_run "valkey:$port" "$@"
 }
 
 # Each of SHELLS takes the lock of COMMAND so many TIMES.
