@@ -4,9 +4,7 @@
 # and base those of etcd_cluster.
 
 etcd_status() { # ID FIELD
-	curl -fs -m 1 -d '{}' \
-		"http://127.0.0.1:$((base + $1))/v3/maintenance/status" |
-		jq -r "$2"
+	ask "$(etcd_url "$1")/v3/maintenance/status" -m 1 -d '{}' | jq -r "$2"
 }
 etcd_leader() {
 	leads=$(etcd_status 1 .leader)

@@ -1,6 +1,7 @@
 #!/bin/sh
 # short.sh - what one run of a command costs with TLS; for row.sh
-# shellcheck disable=SC2154 # work, here and row are row.sh's.
+# shellcheck disable=SC2154 # work, here and row are row.sh's, behind is far.sh's,
+# and member is etcd_life.sh's.
 
 short_commands() { # ROW [DIRECTORY/]
 	cat <<-end
@@ -81,4 +82,36 @@ trips() { # MILLISECONDS COMMAND [ARG...]
 		print_value "$row-$role-ms" ms "$far"
 		print_value "$row-$role-tcp" connections "$count"
 	done
+}
+
+# The same for the commands of local.py, on the host of a follower: they reach
+# that member where it listens, without delay.
+local_trips() { # MILLISECONDS local_raftkit|local_etcd
+	for ms in 0 "$1"; do
+		with_rtt "$ms" "$2" >"$work/ms-$ms"
+		end_own
+	done
+	paste "$work/ms-0" "$work/ms-$1" | while read -r name near _ far; do
+		print_value "$row-$name" 'round trips' "$(quotient "$far - $near" "$1")"
+	done
+}
+
+local_raftkit() {
+	case $row in
+	old-*) PATH=$OLD:$PATH ;;
+	esac
+	far_cluster
+	order=$(endpoints follower)
+	follower=${order%%,*}
+	own=127.0.0.1:$((${follower#*:} + behind))
+	sleep 3 # A follower commits by itself only under a steady leader.
+	RAFT_ENDPOINTS=$own,${order#*,} python3 "$here/local.py" raftkit "https://$own"
+}
+
+local_etcd() {
+	etcd_cluster
+	etcd_roles
+	ETCDCTL_ENDPOINTS=$(etcd_url $((behind + member))) ETCDCTL_CACERT=$RAFT_TLS/ca.pem \
+		ETCDCTL_CERT=$RAFT_TLS/cert.pem ETCDCTL_KEY=$RAFT_TLS/key.pem \
+		python3 "$here/local.py" etcd
 }

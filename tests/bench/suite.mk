@@ -50,7 +50,7 @@ bench: links $B/tests/bench-delay $B/tests/bench-idle $B/tests/bench-threads \
 PEER_ROWS = 1 etcd-1 etcd-64 64 etcdhttp-64 keys64 libraft-64 \
 	etcd-256 256 etcdhttp-256 etcd-bulk bulk libraft-bulk append \
 	mtls1 etcd-mtls1 etcd-mtls64 mtls64 mtls256 etcd-mtls256 \
-	etcd-mtlsbulk mtlsbulk far1 etcd-far1 etcd-far64 far64 cpu \
+	etcd-mtlsbulk mtlsbulk far1 etcd-far1 etcd-far64 far64 local etcd-local cpu \
 	trips-append trips-lock trips-once trips-notdue trips-work \
 	loop etcd-loop valkey-loop loopcurl loopname looptls \
 	1MiB etcd-1MiB 8x1MiB etcd-8x1MiB kill etcd-kill hang start etcd-start \
@@ -60,7 +60,7 @@ PEER_ROWS = 1 etcd-1 etcd-64 64 etcdhttp-64 keys64 libraft-64 \
 	follow8 follow8at1000 any64 64of5 64of7 64of16 tls64 $(PIPE_ROWS) $(WORK_ROWS) \
 	idle10000 idle5000tls grow10M $(if $(filter 0,$(shell id -u)),$(LINK_ROWS))
 # The rows of README.md.
-PAGE_ROWS = $(foreach row,mtls1 mtls64 mtls256 mtlsbulk far1 far64 kill,\
+PAGE_ROWS = $(foreach row,mtls1 mtls64 mtls256 mtlsbulk far1 far64 local kill,\
 		$(row) etcd-$(row)) \
 	$(filter-out drain4-threads paced200 idle-queues,$(WORK_ROWS)) \
 	pipe-key nats-pipe-key natssync-pipe-key pipe-dump nats-pipe-dump \
