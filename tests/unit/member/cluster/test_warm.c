@@ -2,6 +2,8 @@
 
 #include "unit.h"
 
+#include <assert.h>
+
 #include "lone.h"
 #include "member/cluster/warm.h"
 
@@ -19,7 +21,7 @@ bool __wrap_pair_is_possible(const struct node *n);
 struct outbound_call *
 __wrap_node_ask(const struct node *, struct outbound_request request)
 {
-	assert_true(call_count < LEN(calls));
+	assert(call_count < LEN(calls));
 	calls[call_count++] = request;
 	return nullptr;
 }
