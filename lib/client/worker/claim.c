@@ -458,6 +458,16 @@ add_cancelled(struct claim *c)
 	add_returned(c, e[0].index, e[c->count - 1].index);
 }
 
+static bool
+has_several_keys(const struct queued_entry *entries, size_t count)
+{
+	for (size_t i = 1; i < count; i++) {
+		if (strcmp(entries[i].key, entries[0].key) != 0)
+			return true;
+	}
+	return false;
+}
+
 bool
 claim_end(struct claim *c, struct outcome how)
 {
@@ -467,6 +477,11 @@ claim_end(struct claim *c, struct outcome how)
 	pthread_mutex_lock(&c->mutex);
 	e = &c->queue.entries[c->at];
 	how.before = e->counts;
+	/* Store no message for a batch of several keys. It may quote any of the
+	 * entries, and a client with only one of the keys could read it. */
+	if (how.message[0] != '\0' && how.end != RK_JOB_UNSTARTED &&
+	    has_several_keys(e, c->count))
+		how.message[0] = '\0';
 	is_cancelled = c->is_cancelled && how.kind != OUTCOME_DONE;
 	if (how.kind != OUTCOME_DONE) {
 		add_done(c);
