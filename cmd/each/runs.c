@@ -149,7 +149,7 @@ find_last(const struct track *t, struct last_run *l, struct rk_error *err)
 {
 	const struct rk_jobs job = {
 		.indexes = t->jobs, .count = 1, .job = note_job, .user = l};
-	const struct rk_runs runs = {
+	struct rk_runs runs = {
 		.indexes = t->jobs, .count = 1, .run = note_run, .user = l};
 	struct rk_error why;
 
@@ -157,6 +157,10 @@ find_last(const struct track *t, struct last_run *l, struct rk_error *err)
 	why.code = rk_group_jobs(t->client, t->group, &job, nullptr, &why);
 	if (why.code && why.code != RK_ABSENT)
 		return (*err = why).code;
+	/* Until a job that was put back ends again, its last run is the old
+	 * one.
+	 */
+	runs.is_current = l->job.state == RK_STATE_DONE || l->job.tries > 0;
 	if (rk_group_runs(t->client, t->group, &runs, err))
 		return err->code;
 	if (l->run.index != 0 && is_last(l) &&

@@ -63,6 +63,9 @@ struct rk_runs {
 	/* It returns false to stop, which counts as RK_OK. */
 	bool (*run)(void *user, const struct rk_kept_run *run);
 	void *user;
+	/* With `indexes`: only runs since the job was last put back from the
+	 * failed jobs, and since its group was last created. */
+	bool is_current;
 	uint64_t spare[8];
 };
 

@@ -112,6 +112,45 @@ is_in() { # STATE INDEX
 	[ "$(raft-each -g g --result "$next")" = own ]
 }
 
+@test "--output: a run from before a retry, or of a removed group, does not stand in either" {
+	local good bad
+	begin 1
+	good=$(raft-append -k jobs 'echo old')
+	bad=$(raft-append -k jobs 'echo first; exit 1')
+	expect_status 1 drain --keep-output --tries=1
+	raft-each -g g --retry
+	[ "$(raft-each -g g --output "$bad")" = first ]
+	expect_status 1 drain --tries=1
+	expect_status 3 raft-each -g g --output "$bad"
+	raft-each -g g --retry
+	expect_status 1 drain --keep-output --tries=1
+	[ "$(raft-each -g g --output "$bad")" = first ]
+	raft-each -g g --drop "$bad"
+	raft-each -g g --remove
+	expect_status 1 drain --tries=1
+	expect_status 3 raft-each -g g --result "$good"
+	[ "$(runs_as .index "$good")" = "$good" ]
+	raft-each -g g --remove --force
+	drain --keep-output --tries=1 || :
+	[ "$(raft-each -g g --result "$good")" = old ]
+}
+
+@test "--message: a batch has one only if its entries have the same key" {
+	local mixed same
+	begin 1
+	fail() {
+		expect_status 1 raft-each -q -g g -k 'in/*' --drain --batch=2 --message --tries=1 -- \
+			sh -c 'echo "bad row: $(tail -n 1)" >&2; exit 1'
+	}
+	mixed=$(raft-append -k in/one own)
+	raft-append -k in/two secret
+	fail
+	raft-each -g g --failed -J "$mixed" | holds '.message == null'
+	same=$(raft-append -k in/one first second | head -n 1)
+	fail
+	raft-each -g g --failed -J "$same" | holds '.message == "bad row: second"'
+}
+
 @test "--keep-output: a stalled reader of the output costs neither the lease nor the result" {
 	local job
 	begin 1

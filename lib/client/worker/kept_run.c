@@ -199,6 +199,8 @@ struct reading {
 	const struct rk_runs *which;
 	rk_index asked; /* The index that the caller has given; or 0. */
 	bool has_found, is_stopped;
+	rk_index current_from; /* Earlier runs are left out. */
+	bool is_removed;       /* The group is, at the entry that was read. */
 	/* The hashes of the entries so far, in an open table; 0: free. */
 	uint64_t *hashes;
 	size_t count, cap;
@@ -263,8 +265,51 @@ on_entry(void *user, const struct rk_entry *entry)
 	if (r->asked != 0)
 		run.job = r->asked;
 	r->has_found = true;
+	if (entry->index < r->current_from)
+		return true;
 	r->is_stopped = !r->which->run(r->which->user, &run);
 	return !r->is_stopped;
+}
+
+static bool
+on_selection(void *user, const struct rk_entry *entry)
+{
+	struct reading *const r = user;
+
+	if (r->is_removed && entry->type == RK_ENTRY_DATA)
+		r->current_from = entry->index;
+	r->is_removed = entry->type == RK_ENTRY_DELETE;
+	return true;
+}
+
+static bool
+on_put_back(void *user, const struct rk_entry *entry)
+{
+	struct reading *const r = user;
+
+	if (entry->index > r->current_from)
+		r->current_from = entry->index;
+	return true;
+}
+
+/* A new group and a retry both count the job's tries from 1 again. */
+static enum rk_code
+find_current(struct reading *r, rk_index job, struct rk_error *err)
+{
+	const struct rk_read deletions = {.types = 1U << RK_ENTRY_DELETE};
+	const struct rk_read changes = {.types = deletions.types |
+						 1U << RK_ENTRY_DATA};
+	char key[KEY_BYTES];
+
+	r->current_from = 0;
+	r->is_removed = false;
+	snprintf(key, sizeof key, KEY_SELECTIONS "%s", r->group);
+	if (delayed_read_from(r->client, changes, job, key, on_selection, r,
+			      err))
+		return err->code;
+	snprintf(key, sizeof key, "%s" KEY_FAILED "%" PRIu64, r->group, job);
+	return delayed_read_from(r->client, deletions, job, key, on_put_back, r,
+				 err);
 }
 
 /* Read the runs of a job; with 0, of all jobs. */
@@ -274,6 +319,8 @@ read_runs(struct reading *r, rk_index job, struct rk_error *err)
 	const struct rk_read what = {.since_ms = r->which->since_ms};
 	char key[KEY_BYTES], last[24] = "*";
 
+	if (job != 0 && r->which->is_current && find_current(r, job, err))
+		return err->code;
 	if (job != 0)
 		snprintf(last, sizeof last, "%" PRIu64, job);
 	snprintf(key, sizeof key, KEY_QUEUE_RUNS "%s/%s", r->group, last);
