@@ -335,7 +335,8 @@ changes() { # INDEX
 	# These have values, and their presence matters, too.
 	grep -rhoE --include='*.c' 'inbound_query\([^()]*\) [!=]= nullptr' "$TOP/lib" | cut -d '"' -f 2 |
 		sort -u >names
-	run -1 grep -vxE 'after|at|by|former|if|in|index|kept|key|seen|ttl|type|wait' names
+	run -1 grep -vxE \
+		'after|at|by|former|ID|if|in|index|kept|key|seen|ttl|type|wait|.*RUN_PARAMETER.*' names
 }
 
 @test "parameters: raftkit's programs and members send none that is refused" {

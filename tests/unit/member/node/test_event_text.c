@@ -66,7 +66,7 @@ events_of_clients_have_their_tokens(void **state)
 
 	(void)state;
 	writes((struct event){.type = EVENT_PROPOSE,
-			      .as.propose = {5, 2, sizes}},
+			      .as.propose = {5, 2, sizes, false}},
 	       STEP("\"propose\",\"token\":5,\"sizes\":[3,9]"));
 	writes((struct event){.type = EVENT_CONFIGURE,
 			      .as.configure = {.token = 6,
