@@ -235,7 +235,7 @@ is_full() {
 }
 
 @test "restore: a worker gets the claim of the backup, and its later reports do not count" {
-	local jobs early
+	local jobs early last
 	cluster_start 1
 	mapfile -t jobs < <(raft-append -k jobs a b c)
 	join
@@ -246,12 +246,15 @@ is_full() {
 	raft-each -g g --cancel "${jobs[2]}"
 	early=$worker
 	join
+	last=$(seq 100 | raft-append | tail -n 1)
 	restore_from backup
 	gets 412 "take/g?worker=$worker"
 	worker=$early
 	take most=1 "$(<report)"
 	[ "$(jq -r '.data // empty' reply)" = a ]
 	take most=1 "$(outcome 'done')"
+	# The lost log may have used any of its indexes for a claim.
+	outcome 'done' | holds ".claim > $last"
 	take most=0 "$(<report)"
 	[ "$(state_of_job "${jobs[1]}")" = running ]
 	take leave

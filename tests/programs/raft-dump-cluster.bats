@@ -79,10 +79,9 @@ says_the_same() { # DIR
 	local leader url
 	cluster_start 3 "$STEADY"
 	raft-append --print=none 1
-	# It is the leader that is followed, if it is known.
-	raft-dump -f --raw >out 2>err 3>&- &
-	follower=$!
 	leader=$(raft-status --leader)
+	raft-dump -e "$leader,$RAFT_ENDPOINTS" -f --raw >out 2>err 3>&- &
+	follower=$!
 	url="$leader/v1/log?raw"
 	curl -sSN "$url&follow=1&level=stale" >stale 3>&- &
 	stale=$!
