@@ -187,6 +187,8 @@ state_of() { # GROUP
 }
 
 @test "groups: a forced raft-forget is reported, also after a restart" {
+	# Use the real member. That of lift_guard has its own copy of the library, without seeded bugs.
+	PATH=${PATH#"$RAFTKIT_TESTS"/unguarded:}
 	cluster_start 1
 	raft-each -k jobs -g g --drain --no-newline -- true
 	raft-append --print=none -k jobs a
